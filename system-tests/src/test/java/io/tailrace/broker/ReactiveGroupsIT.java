@@ -349,7 +349,8 @@ class ReactiveGroupsIT {
                 consumer().join(topic, topic).subscribe().withSubscriber(unbounded());
         member.awaitItems(10, PATIENCE);
         Membership chosen = Membership.ofPartitions(topic, List.of(new TopicPartition(topic, 0)));
-        Uni<Void> committed = consumer().join(chosen).toUni().chain(Delivery::commit);
+        // The commit comes before toUni(), which ends the stream.
+        Uni<?> committed = consumer().join(chosen).call(Delivery::commit).toUni();
         assertThatThrownBy(() -> committed.await().atMost(PATIENCE))
                 .isInstanceOf(CommitFailedException.class)
                 .hasMessageContaining("has members");
