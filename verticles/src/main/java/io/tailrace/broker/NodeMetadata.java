@@ -2,7 +2,7 @@
 package io.tailrace.broker;
 
 import io.tailrace.broker.api.NodeProperties;
-import io.tailrace.broker.api.QuorumState;
+import io.tailrace.broker.api.cluster.QuorumState;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.KnownKeys;
@@ -17,8 +17,8 @@ import io.tailrace.broker.quorum.RatisMetadataLog;
 import io.tailrace.cluster.config.BrokerKeys;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
+import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
-import io.tailrace.cluster.metadata.ControllerConfig;
 import io.tailrace.cluster.metadata.Incarnation;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataView;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.broker.api.ProducerIds;
+import io.tailrace.broker.api.transaction.ProducerIds;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.nodes.NodeApis;

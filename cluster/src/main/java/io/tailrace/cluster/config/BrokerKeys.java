@@ -2,7 +2,7 @@
 package io.tailrace.cluster.config;
 
 import io.tailrace.cluster.config.BrokerSynonym.Unit;
-import io.tailrace.cluster.metadata.ScalingNodes;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.config;
 
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.Outcome;
-import io.tailrace.cluster.metadata.ScalingNodes;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

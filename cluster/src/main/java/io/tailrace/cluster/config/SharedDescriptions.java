@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.config;
 
-import io.tailrace.cluster.metadata.WantedReplicas;
+import io.tailrace.cluster.controller.scaling.WantedReplicas;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -11,9 +11,9 @@ import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 import static org.apache.kafka.common.config.TopicConfig.*;
 
+import io.tailrace.cluster.controller.scaling.WantedReplicas;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.WantedReplicas;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.TopicSettings;
 import java.util.HashMap;

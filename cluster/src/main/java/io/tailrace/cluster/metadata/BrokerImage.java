@@ -31,7 +31,7 @@ public record BrokerImage(
         return !fenced && !leaving;
     }
 
-    BrokerImage withFenced(boolean changed) {
+    public BrokerImage withFenced(boolean changed) {
         return new BrokerImage(id, epoch, incarnationId, endpoints, rack, changed, leaving);
     }
 

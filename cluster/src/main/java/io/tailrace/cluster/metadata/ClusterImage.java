@@ -94,7 +94,7 @@ public record ClusterImage(
     }
 
     /** This image, with another node known to be the controller; the version stays. */
-    ClusterImage withController(int nodeId) {
+    public ClusterImage withController(int nodeId) {
         return new ClusterImage(
                 clusterId,
                 version,

@@ -25,7 +25,7 @@ public record ConfigTarget(Kind kind, String name) {
             return code;
         }
 
-        static Kind ofCode(int code) {
+        public static Kind ofCode(int code) {
             for (Kind kind : values()) {
                 if (kind.code == code) {
                     return kind;

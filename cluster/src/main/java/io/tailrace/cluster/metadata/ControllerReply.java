@@ -31,7 +31,7 @@ public sealed interface ControllerReply {
      */
     record CreatedTopic(
             String name, Outcome outcome, Uuid id, int partitions, int replicationFactor, Map<String, String> configs) {
-        static CreatedTopic refused(String name, Outcome outcome) {
+        public static CreatedTopic refused(String name, Outcome outcome) {
             return new CreatedTopic(name, outcome, Uuid.ZERO_UUID, -1, -1, Map.of());
         }
     }

@@ -173,7 +173,7 @@ public final class ImageBuilder {
     }
 
     /** The image, as if so many records had been applied: for a snapshot, which has fewer records than made it. */
-    ClusterImage buildAt(long asOfVersion) {
+    public ClusterImage buildAt(long asOfVersion) {
         version = asOfVersion;
         return build();
     }

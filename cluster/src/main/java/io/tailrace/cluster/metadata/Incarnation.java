@@ -25,7 +25,7 @@ public final class Incarnation {
     }
 
     /** Whether both are starts from one directory. Those of releases that draw all of the name are not. */
-    static boolean areOfOneDirectory(Uuid one, Uuid other) {
+    public static boolean areOfOneDirectory(Uuid one, Uuid other) {
         return one.getMostSignificantBits() == other.getMostSignificantBits();
     }
 }

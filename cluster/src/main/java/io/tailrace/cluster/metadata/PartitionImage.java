@@ -66,7 +66,7 @@ public record PartitionImage(
     }
 
     /** This partition with another ISR; leader and epochs as they are. */
-    PartitionImage withIsr(List<Integer> changed) {
+    public PartitionImage withIsr(List<Integer> changed) {
         return new PartitionImage(
                 index,
                 replicas,
@@ -81,7 +81,7 @@ public record PartitionImage(
     }
 
     /** This partition with another leader; epochs as they are. */
-    PartitionImage withLeader(int changed) {
+    public PartitionImage withLeader(int changed) {
         return new PartitionImage(
                 index,
                 replicas,
@@ -96,7 +96,7 @@ public record PartitionImage(
     }
 
     /** This partition with other eligible leader replicas. */
-    PartitionImage withElr(List<Integer> changed, List<Integer> lastKnown) {
+    public PartitionImage withElr(List<Integer> changed, List<Integer> lastKnown) {
         return new PartitionImage(
                 index,
                 replicas,
@@ -111,7 +111,7 @@ public record PartitionImage(
     }
 
     /** This partition on other nodes, with no reassignment under way unless told. */
-    PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
+    public PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
         return new PartitionImage(
                 index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch);
     }
@@ -120,13 +120,13 @@ public record PartitionImage(
      * This partition as what comes after {@code before}: the epochs grow as they must. The leader epoch also grows when a replica is no longer
      * one, so that a fetch of it is fenced.
      */
-    PartitionImage after(PartitionImage before) {
+    public PartitionImage after(PartitionImage before) {
         boolean sameEpoch = leader == before.leader && replicas.containsAll(before.replicas);
         return after(before, sameEpoch ? before.leaderEpoch : before.leaderEpoch + 1);
     }
 
     /** As {@link #after}, and no fetch from before it counts any more, whoever leads. */
-    PartitionImage fencing(PartitionImage before) {
+    public PartitionImage fencing(PartitionImage before) {
         return after(before, before.leaderEpoch + 1);
     }
 

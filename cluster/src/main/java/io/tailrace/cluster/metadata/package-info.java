@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What must be true of the cluster: the immutable {@link io.tailrace.cluster.metadata.ClusterImage}, the records that
- * change it, and the controller that decides them.
+ * The metadata of a cluster: the immutable {@link io.tailrace.cluster.metadata.ClusterImage}, the records that change
+ * it, and the requests and replies of the controller.
  *
- * <p>Images are immutable and may be read from any thread.
+ * <p>Any thread may read an image. The package {@code cluster.controller} decides which records are written.
  */
 @NullMarked
 package io.tailrace.cluster.metadata;

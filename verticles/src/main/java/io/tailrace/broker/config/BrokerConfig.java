@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.cluster.metadata.InternalTopic;
+import io.tailrace.cluster.controller.InternalTopic;
 import java.util.List;
 import java.util.Map;
 

@@ -3,8 +3,8 @@ package io.tailrace.broker.config;
 
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.trust.NodeTls;
-import io.tailrace.cluster.metadata.ControllerConfig.Scaling;
-import io.tailrace.cluster.metadata.ScalingNodes;
+import io.tailrace.cluster.controller.ControllerConfig.Scaling;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.protocol.tls.TlsStores;
 import java.io.IOException;
 import java.net.InetAddress;

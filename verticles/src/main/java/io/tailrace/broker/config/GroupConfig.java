@@ -3,10 +3,10 @@ package io.tailrace.broker.config;
 
 import static org.apache.kafka.common.config.TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG;
 
+import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.group.GroupRules;
 import io.tailrace.cluster.group.consumer.ConsumerRules;
 import io.tailrace.cluster.group.streams.StreamsRules;
-import io.tailrace.cluster.metadata.InternalTopic;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;

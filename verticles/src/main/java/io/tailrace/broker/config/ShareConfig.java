@@ -2,8 +2,8 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.cluster.config.GroupConfigs;
+import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.group.share.ShareRules;
-import io.tailrace.cluster.metadata.InternalTopic;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef.Type;

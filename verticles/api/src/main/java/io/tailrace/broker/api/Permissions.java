@@ -9,7 +9,7 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /** What the sender of one request may do, in the words of the admin APIs. */
-record Permissions(Authorizer authorizer, RequestContext context) {
+public record Permissions(Authorizer authorizer, RequestContext context) {
 
     /** What can be done to a topic; Metadata tells which of these are allowed. */
     private static final Set<AclOperation> ON_TOPIC = Set.of(
@@ -31,34 +31,34 @@ record Permissions(Authorizer authorizer, RequestContext context) {
             AclOperation.ALTER,
             AclOperation.DESCRIBE);
 
-    boolean onTopic(AclOperation operation, String topic) {
+    public boolean onTopic(AclOperation operation, String topic) {
         return authorizer.allows(context, operation, ResourceType.TOPIC, topic);
     }
 
-    boolean onGroup(AclOperation operation, String group) {
+    public boolean onGroup(AclOperation operation, String group) {
         return authorizer.allows(context, operation, ResourceType.GROUP, group);
     }
 
-    boolean onCluster(AclOperation operation) {
+    public boolean onCluster(AclOperation operation) {
         return authorizer.allows(context, operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
     /** Whether to show a topic; who may not see it is not refused anything. */
-    boolean seesTopic(String topic) {
+    public boolean seesTopic(String topic) {
         return authorizer.has(context, AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
     }
 
-    boolean seesConfigs(String topic) {
+    public boolean seesConfigs(String topic) {
         return authorizer.has(context, AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, topic);
     }
 
     /** Whether it is allowed for the whole cluster, where less may do too. */
-    boolean hasOnCluster(AclOperation operation) {
+    public boolean hasOnCluster(AclOperation operation) {
         return authorizer.has(context, operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
     /** All that is allowed on a topic: bit {@code n} stands for the operation with code {@code n}. */
-    int topicOperations(String topic) {
+    public int topicOperations(String topic) {
         int bits = 0;
         for (AclOperation operation : ON_TOPIC) {
             bits |= authorizer.has(context, operation, ResourceType.TOPIC, topic) ? 1 << operation.code() : 0;
@@ -67,7 +67,7 @@ record Permissions(Authorizer authorizer, RequestContext context) {
     }
 
     /** As {@link #topicOperations}, on the cluster. */
-    int clusterOperations() {
+    public int clusterOperations() {
         int bits = 0;
         for (AclOperation operation : ON_CLUSTER) {
             bits |= hasOnCluster(operation) ? 1 << operation.code() : 0;

@@ -18,17 +18,17 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>A node that advertises no address is told under the address that this client dialled, so that a broker on a laptop, in a container or
  * behind a port forward works with nothing configured. The gateway, which came by no listener, is told any address: it asks for the node alone.
  */
-record Reachable(ClusterImage image, RequestContext context) {
+public record Reachable(ClusterImage image, RequestContext context) {
 
     /**
      * A node and how to reach it.
      *
      * @param rack empty if none
      */
-    record Node(int id, String host, int port, Optional<String> rack, boolean fenced) {}
+    public record Node(int id, String host, int port, Optional<String> rack, boolean fenced) {}
 
     /** All nodes that clients are told of, by id. */
-    List<Node> nodes(boolean withFenced) {
+    public List<Node> nodes(boolean withFenced) {
         List<Node> nodes = new ArrayList<>();
         for (BrokerImage broker : image.brokers().values()) {
             if (withFenced || !broker.fenced()) {
@@ -39,18 +39,18 @@ record Reachable(ClusterImage image, RequestContext context) {
         return nodes;
     }
 
-    Optional<Node> node(int id) {
+    public Optional<Node> node(int id) {
         BrokerImage broker = image.brokers().get(id);
         return broker == null || broker.fenced() ? Optional.empty() : node(broker);
     }
 
     /** The controller's id, if clients can reach it; else -1, at which they ask again. */
-    int controllerId() {
+    public int controllerId() {
         return node(image.controllerId()).isPresent() ? image.controllerId() : -1;
     }
 
     /** NONE if the partition's leader can be reached. */
-    Errors leaderError(PartitionImage partition) {
+    public Errors leaderError(PartitionImage partition) {
         int leader = partition.leader();
         if (leader == PartitionImage.NO_LEADER || !present(leader)) {
             return Errors.LEADER_NOT_AVAILABLE;
@@ -59,7 +59,7 @@ record Reachable(ClusterImage image, RequestContext context) {
     }
 
     /** Replicas on nodes that are not there. */
-    List<Integer> offline(PartitionImage partition) {
+    public List<Integer> offline(PartitionImage partition) {
         return partition.replicas().stream().filter(id -> !present(id)).toList();
     }
 

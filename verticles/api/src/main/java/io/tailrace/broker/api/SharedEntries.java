@@ -12,22 +12,22 @@ import java.util.function.Function;
  * Configuration in the form of one API, for an answer about many resources: the same entry for the same description, and the same list for the
  * same list, as {@link SharedDescriptions} hands them out. One answer.
  */
-final class SharedEntries<E> {
+public final class SharedEntries<E> {
 
     private final Function<DescribedConfig, E> form;
     private final Map<DescribedConfig, E> entries = new IdentityHashMap<>();
     private final Map<List<DescribedConfig>, List<E>> lists = new IdentityHashMap<>();
 
-    SharedEntries(Function<DescribedConfig, E> form) {
+    public SharedEntries(Function<DescribedConfig, E> form) {
         this.form = form;
     }
 
-    List<E> of(List<DescribedConfig> described) {
+    public List<E> of(List<DescribedConfig> described) {
         return lists.computeIfAbsent(described, first -> some(described));
     }
 
     /** The same for a list that only one resource has. */
-    List<E> some(List<DescribedConfig> described) {
+    public List<E> some(List<DescribedConfig> described) {
         return described.stream()
                 .map(config -> entries.computeIfAbsent(config, form))
                 .toList();

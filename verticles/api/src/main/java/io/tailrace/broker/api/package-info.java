@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One file per Kafka API. Start reading at {@link io.tailrace.broker.request.KafkaApi}.
+ * The handlers of Kafka's APIs: one class per API, in one subpackage per topic. This package has the code that several
+ * topics share. Start reading at {@link io.tailrace.broker.request.KafkaApi}.
  *
- * <p>Handlers run on the event loop of the connection that asked and never block it.
+ * <p>A handler runs on the event loop of the request's connection and never blocks it.
  */
 @NullMarked
 package io.tailrace.broker.api;

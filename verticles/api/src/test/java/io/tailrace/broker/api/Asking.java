@@ -19,12 +19,12 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** Asks a handler as a client would: both messages go through the bytes of the version, so that neither has a field the version lacks. */
-final class Asking {
+public final class Asking {
 
     private Asking() {}
 
-    @SuppressWarnings("unchecked")
-    static <Q extends ApiMessage, R extends ApiMessage> R ask(KafkaApi<Q> api, int version, Q request) {
+    public @SuppressWarnings("unchecked") static <Q extends ApiMessage, R extends ApiMessage> R ask(
+            KafkaApi<Q> api, int version, Q request) {
         ApiMessageType type = ApiMessageType.fromApiKey(api.key().id);
         Q sent = (Q) read(type.newRequest(), request, (short) version);
         Future<? extends ApiMessage> answer = api.handle(context(version), sent);
@@ -41,7 +41,7 @@ final class Asking {
         return into;
     }
 
-    static RequestContext context(int version) {
+    public static RequestContext context(int version) {
         InetSocketAddress client = new InetSocketAddress("127.0.0.1", 50000);
         InetSocketAddress dialled = new InetSocketAddress("127.0.0.1", 9092);
         return new RequestContext(
@@ -61,13 +61,13 @@ final class Asking {
     }
 
     /** Allows everything but these operations on these resources. */
-    static Authorizer denying(ResourceType type, Set<String> names, AclOperation... operations) {
+    public static Authorizer denying(ResourceType type, Set<String> names, AclOperation... operations) {
         Set<AclOperation> denied = Set.of(operations);
         return (principal, host, operation, kind, name) ->
                 kind != type || !names.contains(name) || !denied.contains(operation);
     }
 
-    static Authorizer denyingCluster(AclOperation... operations) {
+    public static Authorizer denyingCluster(AclOperation... operations) {
         return denying(ResourceType.CLUSTER, Set.of("kafka-cluster"), operations);
     }
 }

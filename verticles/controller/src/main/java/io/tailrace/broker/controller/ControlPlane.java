@@ -2,11 +2,11 @@
 package io.tailrace.broker.controller;
 
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
-import io.tailrace.cluster.metadata.ControllerConfig;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.BrokerRegistered;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;

@@ -2,11 +2,11 @@
 package io.tailrace.broker.controller;
 
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.ImageSnapshot;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MoveProgress;
+import io.tailrace.cluster.metadata.codec.ImageSnapshot;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

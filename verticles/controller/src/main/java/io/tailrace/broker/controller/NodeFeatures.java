@@ -3,9 +3,9 @@ package io.tailrace.broker.controller;
 
 import io.tailrace.broker.request.BrokerFeatures;
 import io.tailrace.broker.request.BrokerFeatures.Range;
+import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.ControllerConfig.FeatureLevels;
-import io.tailrace.cluster.metadata.ScalingNodes;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;

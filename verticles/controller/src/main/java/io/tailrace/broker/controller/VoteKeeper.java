@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import io.tailrace.cluster.controller.scaling.StoppingNodes;
+import io.tailrace.cluster.controller.scaling.VoteMove;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
-import io.tailrace.cluster.metadata.StoppingNodes;
-import io.tailrace.cluster.metadata.VoteMove;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import io.tailrace.cluster.controller.Controller;
+import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.controller.ControllerEffect;
+import io.tailrace.cluster.controller.ControllerEvent;
+import io.tailrace.cluster.controller.TopicIds;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
-import io.tailrace.cluster.metadata.Controller;
-import io.tailrace.cluster.metadata.ControllerConfig;
-import io.tailrace.cluster.metadata.ControllerEffect;
-import io.tailrace.cluster.metadata.ControllerEvent;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.MetadataView;
-import io.tailrace.cluster.metadata.TopicIds;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ControllerConfig;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.PartitionImage;
-import io.tailrace.cluster.metadata.ScalingNodes;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.List;
 import java.util.Map;

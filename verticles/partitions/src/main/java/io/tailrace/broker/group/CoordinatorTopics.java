@@ -2,8 +2,8 @@
 package io.tailrace.broker.group;
 
 import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
-import io.tailrace.cluster.metadata.InternalTopic;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;

@@ -3,9 +3,9 @@ package io.tailrace.broker.replication;
 
 import io.tailrace.cluster.bus.FollowerTurn;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ScalingNodes;
 import io.tailrace.cluster.replication.ReplicationThrottle;
 import io.tailrace.cluster.replication.TokenBucket;
 import java.util.List;

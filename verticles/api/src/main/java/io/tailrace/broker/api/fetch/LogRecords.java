@@ -10,13 +10,7 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /** What a log read found, on its way to a socket: files by sendfile, memory as it is. */
-public final class LogRecords implements SlicedRecords {
-
-    private final LogRead.Records found;
-
-    public LogRecords(LogRead.Records found) {
-        this.found = found;
-    }
+public record LogRecords(LogRead.Records found) implements SlicedRecords {
 
     @Override
     public int sizeInBytes() {

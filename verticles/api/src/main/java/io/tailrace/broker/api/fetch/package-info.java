@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What Fetch needs beside the API itself: incremental sessions (KIP-227) and one exchange with the shards. Start reading at {@link
- * io.tailrace.broker.api.FetchApi}.
+ * Reading records and looking up offsets. Start reading at {@link io.tailrace.broker.api.fetch.FetchApi}.
  *
- * <p>{@link io.tailrace.broker.api.fetch.FetchSessions} may be used from any thread; the rest belongs to the event loop of one request.
+ * <p>Any thread may use {@link io.tailrace.broker.api.fetch.FetchSessions} (KIP-227). All other state belongs to the
+ * event loop of one request.
  */
 @NullMarked
 package io.tailrace.broker.api.fetch;

@@ -10,13 +10,7 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /** The batches that a member got records of, on their way to a socket: files by sendfile, memory as it is. What was read beside them stays here. */
-final class AcquiredSlices implements SlicedRecords {
-
-    private final ShareCall.Handout handout;
-
-    AcquiredSlices(ShareCall.Handout handout) {
-        this.handout = handout;
-    }
+record AcquiredSlices(ShareCall.Handout handout) implements SlicedRecords {
 
     @Override
     public int sizeInBytes() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.share;
 
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
@@ -37,26 +37,13 @@ import org.apache.kafka.common.resource.ResourceType;
  * AlterShareGroupOffsets, key 91, version 0 (KIP-932): a share group without members is to go on from other offsets. What it has done behind them is
  * forgotten.
  */
-public final class AlterShareGroupOffsetsApi implements KafkaApi<AlterShareGroupOffsetsRequestData> {
-
-    private final GroupCoordinators groups;
-    private final CoordinatorTopics topics;
-    private final SharePreparation preparation;
-    private final MetadataView metadata;
-    private final Authorizer authorizer;
-
-    public AlterShareGroupOffsetsApi(
-            GroupCoordinators groups,
-            CoordinatorTopics topics,
-            SharePreparation preparation,
-            MetadataView metadata,
-            Authorizer authorizer) {
-        this.groups = groups;
-        this.topics = topics;
-        this.preparation = preparation;
-        this.metadata = metadata;
-        this.authorizer = authorizer;
-    }
+public record AlterShareGroupOffsetsApi(
+        GroupCoordinators groups,
+        CoordinatorTopics topics,
+        SharePreparation preparation,
+        MetadataView metadata,
+        Authorizer authorizer)
+        implements KafkaApi<AlterShareGroupOffsetsRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.share;
 
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
@@ -32,20 +32,9 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /** DeleteShareGroupOffsets, key 92, version 0 (KIP-932): a share group without members forgets that it has read these topics. */
-public final class DeleteShareGroupOffsetsApi implements KafkaApi<DeleteShareGroupOffsetsRequestData> {
-
-    private final GroupCoordinators groups;
-    private final ShareStates states;
-    private final MetadataView metadata;
-    private final Authorizer authorizer;
-
-    public DeleteShareGroupOffsetsApi(
-            GroupCoordinators groups, ShareStates states, MetadataView metadata, Authorizer authorizer) {
-        this.groups = groups;
-        this.states = states;
-        this.metadata = metadata;
-        this.authorizer = authorizer;
-    }
+public record DeleteShareGroupOffsetsApi(
+        GroupCoordinators groups, ShareStates states, MetadataView metadata, Authorizer authorizer)
+        implements KafkaApi<DeleteShareGroupOffsetsRequestData> {
 
     @Override
     public ApiKeys key() {

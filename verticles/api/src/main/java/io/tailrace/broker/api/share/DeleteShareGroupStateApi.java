@@ -21,15 +21,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** DeleteShareGroupState, key 86, version 0: a share group does not read these partitions any more. For nodes. */
-public final class DeleteShareGroupStateApi implements KafkaApi<DeleteShareGroupStateRequestData> {
-
-    private final ShareStates states;
-    private final Authorizer authorizer;
-
-    public DeleteShareGroupStateApi(ShareStates states, Authorizer authorizer) {
-        this.states = states;
-        this.authorizer = authorizer;
-    }
+public record DeleteShareGroupStateApi(ShareStates states, Authorizer authorizer)
+        implements KafkaApi<DeleteShareGroupStateRequestData> {
 
     @Override
     public ApiKeys key() {

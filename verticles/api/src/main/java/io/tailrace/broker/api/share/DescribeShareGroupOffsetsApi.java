@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.share;
 
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.Authorizer;

@@ -21,15 +21,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** InitializeShareGroupState, key 83, version 0: a share group is to read partitions that it has not read before, or anew. For nodes. */
-public final class InitializeShareGroupStateApi implements KafkaApi<InitializeShareGroupStateRequestData> {
-
-    private final ShareStates states;
-    private final Authorizer authorizer;
-
-    public InitializeShareGroupStateApi(ShareStates states, Authorizer authorizer) {
-        this.states = states;
-        this.authorizer = authorizer;
-    }
+public record InitializeShareGroupStateApi(ShareStates states, Authorizer authorizer)
+        implements KafkaApi<InitializeShareGroupStateRequestData> {
 
     @Override
     public ApiKeys key() {

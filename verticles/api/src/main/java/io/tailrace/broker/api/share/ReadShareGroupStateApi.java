@@ -22,15 +22,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** ReadShareGroupState, key 84, version 0: the leader of a partition asks what a share group has done in it, to go on from there. For nodes. */
-public final class ReadShareGroupStateApi implements KafkaApi<ReadShareGroupStateRequestData> {
-
-    private final ShareStates states;
-    private final Authorizer authorizer;
-
-    public ReadShareGroupStateApi(ShareStates states, Authorizer authorizer) {
-        this.states = states;
-        this.authorizer = authorizer;
-    }
+public record ReadShareGroupStateApi(ShareStates states, Authorizer authorizer)
+        implements KafkaApi<ReadShareGroupStateRequestData> {
 
     @Override
     public ApiKeys key() {

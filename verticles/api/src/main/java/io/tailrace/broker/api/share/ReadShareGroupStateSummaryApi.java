@@ -22,15 +22,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** ReadShareGroupStateSummary, key 87, versions 0 and 1: how far a share group is in partitions. For nodes. */
-public final class ReadShareGroupStateSummaryApi implements KafkaApi<ReadShareGroupStateSummaryRequestData> {
-
-    private final ShareStates states;
-    private final Authorizer authorizer;
-
-    public ReadShareGroupStateSummaryApi(ShareStates states, Authorizer authorizer) {
-        this.states = states;
-        this.authorizer = authorizer;
-    }
+public record ReadShareGroupStateSummaryApi(ShareStates states, Authorizer authorizer)
+        implements KafkaApi<ReadShareGroupStateSummaryRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -2,7 +2,7 @@
 package io.tailrace.broker.api.share;
 
 import io.tailrace.broker.api.CurrentLeaders;
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.api.share.ShareSession.Target;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.request.Authorizer;
@@ -32,22 +32,9 @@ import org.apache.kafka.common.resource.ResourceType;
  * ShareAcknowledge, key 79, versions 1 and 2 (KIP-932, KIP-1222): a member of a share group says what became of the records that it has, and wants no
  * others now. The response comes when that is durable.
  */
-public final class ShareAcknowledgeApi implements KafkaApi<ShareAcknowledgeRequestData> {
-
-    private final Bus bus;
-    private final MetadataView metadata;
-    private final Authorizer authorizer;
-    private final ShareSessions sessions;
-    private final ShareRules rules;
-
-    public ShareAcknowledgeApi(
-            Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules) {
-        this.bus = bus;
-        this.metadata = metadata;
-        this.authorizer = authorizer;
-        this.sessions = sessions;
-        this.rules = rules;
-    }
+public record ShareAcknowledgeApi(
+        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules)
+        implements KafkaApi<ShareAcknowledgeRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -2,7 +2,7 @@
 package io.tailrace.broker.api.share;
 
 import io.tailrace.broker.api.CurrentLeaders;
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.api.share.ShareSession.Target;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
@@ -45,36 +45,17 @@ import org.jspecify.annotations.Nullable;
  * {@code maxWaitMs} is over. A request that renews locks fetches nothing, so that its response does not wait.
  *
  * <p>A partition that is new to the session is in the response also if it has no records.
+ *
+ * @param maxBytes most bytes of one response ({@code fetch.max.bytes})
  */
-public final class ShareFetchApi implements KafkaApi<ShareFetchRequestData> {
+public record ShareFetchApi(
+        Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules, int maxBytes)
+        implements KafkaApi<ShareFetchRequestData> {
 
     private static final byte RECORD_LIMIT = 1;
 
     /** A partition of a session in a fetch: its key, its place in the fetch, what it got. */
     private static final long PARTITION_BYTES = 250;
-
-    private final Bus bus;
-    private final MetadataView metadata;
-    private final Authorizer authorizer;
-    private final ShareSessions sessions;
-    private final ShareRules rules;
-    private final int maxBytes;
-
-    /** @param maxBytes most bytes of one response ({@code fetch.max.bytes}) */
-    public ShareFetchApi(
-            Bus bus,
-            MetadataView metadata,
-            Authorizer authorizer,
-            ShareSessions sessions,
-            ShareRules rules,
-            int maxBytes) {
-        this.bus = bus;
-        this.metadata = metadata;
-        this.authorizer = authorizer;
-        this.sessions = sessions;
-        this.rules = rules;
-        this.maxBytes = maxBytes;
-    }
 
     @Override
     public ApiKeys key() {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.share;
 
-import io.tailrace.broker.api.GroupDescriptions;
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupDescriptions;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.share;
 
-import io.tailrace.broker.api.GroupFeature;
+import io.tailrace.broker.api.group.GroupFeature;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
@@ -41,26 +41,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The first member to name a topic has its partitions prepared with the share coordinator, and its response waits for that for a moment: so it begins to
  * read at once, and not after further heartbeats.
  */
-public final class ShareGroupHeartbeatApi implements KafkaApi<ShareGroupHeartbeatRequestData> {
-
-    private final GroupCoordinators groups;
-    private final CoordinatorTopics topics;
-    private final SharePreparation preparation;
-    private final MetadataView metadata;
-    private final Authorizer authorizer;
-
-    public ShareGroupHeartbeatApi(
-            GroupCoordinators groups,
-            CoordinatorTopics topics,
-            SharePreparation preparation,
-            MetadataView metadata,
-            Authorizer authorizer) {
-        this.groups = groups;
-        this.topics = topics;
-        this.preparation = preparation;
-        this.metadata = metadata;
-        this.authorizer = authorizer;
-    }
+public record ShareGroupHeartbeatApi(
+        GroupCoordinators groups,
+        CoordinatorTopics topics,
+        SharePreparation preparation,
+        MetadataView metadata,
+        Authorizer authorizer)
+        implements KafkaApi<ShareGroupHeartbeatRequestData> {
 
     @Override
     public ApiKeys key() {

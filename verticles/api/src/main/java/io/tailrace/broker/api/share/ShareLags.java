@@ -20,7 +20,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** How far a share group is in a partition, and how many records it has yet to be done with. Asks other nodes on behalf of who asks here. */
-final class ShareLags {
+record ShareLags(ShareStates states, NodeApis nodes) {
 
     /** @param lag or -1 if it is not known */
     record Progress(Errors error, long startOffset, int leaderEpoch, long lag) {}
@@ -28,14 +28,6 @@ final class ShareLags {
     private static final short LIST_OFFSETS = 7;
     private static final long LATEST = -1;
     private static final byte READ_COMMITTED = 1;
-
-    private final ShareStates states;
-    private final NodeApis nodes;
-
-    ShareLags(ShareStates states, NodeApis nodes) {
-        this.states = states;
-        this.nodes = nodes;
-    }
 
     /** Never fails. */
     Future<Progress> progress(

@@ -12,20 +12,12 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Has the state of share-partitions initialised, and waits for a coordinator that is about to be there: its topic may have been created just now. */
-public final class SharePreparation {
+public record SharePreparation(Vertx vertx, ShareStates states) {
 
     /** Shorter than clients wait for a response. */
     private static final long PATIENCE_MS = 10_000;
 
     private static final long AGAIN_MS = 50;
-
-    private final Vertx vertx;
-    private final ShareStates states;
-
-    public SharePreparation(Vertx vertx, ShareStates states) {
-        this.vertx = vertx;
-        this.states = states;
-    }
 
     /** Never fails. A group that has read the partition before goes on from there if {@code start} is undecided. */
     Future<Errors> initialise(ShareKey key, int stateEpoch, long start) {

@@ -22,15 +22,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** WriteShareGroupState, key 85, versions 0 and 1: the leader of a partition tells what a share group has done in it. For nodes. */
-public final class WriteShareGroupStateApi implements KafkaApi<WriteShareGroupStateRequestData> {
-
-    private final ShareStates states;
-    private final Authorizer authorizer;
-
-    public WriteShareGroupStateApi(ShareStates states, Authorizer authorizer) {
-        this.states = states;
-        this.authorizer = authorizer;
-    }
+public record WriteShareGroupStateApi(ShareStates states, Authorizer authorizer)
+        implements KafkaApi<WriteShareGroupStateRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The APIs of share groups (KIP-932): members, records, administration, and what nodes ask of each other about them.
+ * The APIs of share groups (KIP-932): membership, fetching and acknowledging records, administration, and the exchange
+ * of state between nodes.
  */
 @NullMarked
 package io.tailrace.broker.api.share;

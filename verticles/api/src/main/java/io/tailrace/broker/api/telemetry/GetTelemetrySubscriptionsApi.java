@@ -13,17 +13,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.CompressionType;
 
 /** GetTelemetrySubscriptions, key 71, version 0 (KIP-714): which metrics a client is to push, and how often. */
-public final class GetTelemetrySubscriptionsApi implements KafkaApi<GetTelemetrySubscriptionsRequestData> {
+public record GetTelemetrySubscriptionsApi(MetadataView metadata)
+        implements KafkaApi<GetTelemetrySubscriptionsRequestData> {
 
     /** Best first. */
     private static final List<Byte> COMPRESSIONS = List.of(
             CompressionType.ZSTD.id, CompressionType.LZ4.id, CompressionType.GZIP.id, CompressionType.SNAPPY.id);
-
-    private final MetadataView metadata;
-
-    public GetTelemetrySubscriptionsApi(MetadataView metadata) {
-        this.metadata = metadata;
-    }
 
     @Override
     public ApiKeys key() {

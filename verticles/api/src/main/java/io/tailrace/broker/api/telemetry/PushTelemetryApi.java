@@ -16,18 +16,11 @@ import org.apache.kafka.common.record.internal.CompressionType;
  * PushTelemetry, key 72, version 0 (KIP-714): a client's metrics, in OpenTelemetry's format. They are told with the node's own, as long as the client goes on
  * to push. What one client may bring, and how often, is bounded.
  */
-public final class PushTelemetryApi implements KafkaApi<PushTelemetryRequestData> {
+public record PushTelemetryApi(MetadataView metadata, ClientMetrics clients)
+        implements KafkaApi<PushTelemetryRequestData> {
 
     /** Of one push, compressed or not. */
     static final int MAX_BYTES = 1 << 20;
-
-    private final MetadataView metadata;
-    private final ClientMetrics clients;
-
-    public PushTelemetryApi(MetadataView metadata, ClientMetrics clients) {
-        this.metadata = metadata;
-        this.clients = clients;
-    }
 
     @Override
     public ApiKeys key() {

@@ -16,15 +16,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** CreateDelegationToken, key 38, versions 1 to 3 (KIP-48): a token for the asker, or from version 3 on for somebody else (KIP-373). */
-public final class CreateDelegationTokenApi implements KafkaApi<CreateDelegationTokenRequestData> {
-
-    private final DelegationTokens tokens;
-    private final Authorizer authorizer;
-
-    public CreateDelegationTokenApi(DelegationTokens tokens, Authorizer authorizer) {
-        this.tokens = tokens;
-        this.authorizer = authorizer;
-    }
+public record CreateDelegationTokenApi(DelegationTokens tokens, Authorizer authorizer)
+        implements KafkaApi<CreateDelegationTokenRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -27,8 +27,12 @@ import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
-/** Makes delegation tokens, changes them, and tells whose they are. Safe from any thread. */
-public final class DelegationTokens {
+/**
+ * Makes delegation tokens, changes them, and tells whose they are. Safe from any thread.
+ *
+ * @param settings empty if there are to be no tokens
+ */
+public record DelegationTokens(MetadataView metadata, ControllerClient controller, Optional<Settings> settings) {
 
     /** The first version in which responses tell who asked for a token (KIP-373). */
     static final int FIRST_WITH_REQUESTER = 3;
@@ -50,17 +54,6 @@ public final class DelegationTokens {
         public String toString() {
             return "Settings[" + lifetimeMs + ", " + expiryMs + "]";
         }
-    }
-
-    private final MetadataView metadata;
-    private final ControllerClient controller;
-    private final Optional<Settings> settings;
-
-    /** @param settings empty if there are to be no tokens */
-    public DelegationTokens(MetadataView metadata, ControllerClient controller, Optional<Settings> settings) {
-        this.metadata = metadata;
-        this.controller = controller;
-        this.settings = settings;
     }
 
     /** Why somebody may not ask about tokens; NONE if they may. A token is made by who has shown a password or a certificate, not another token. */

@@ -20,15 +20,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.internals.SecurityUtils;
 
 /** DescribeDelegationToken, key 41, versions 1 to 3 (KIP-48): the tokens that the asker has to do with, and those that it may see. */
-public final class DescribeDelegationTokenApi implements KafkaApi<DescribeDelegationTokenRequestData> {
-
-    private final DelegationTokens tokens;
-    private final Authorizer authorizer;
-
-    public DescribeDelegationTokenApi(DelegationTokens tokens, Authorizer authorizer) {
-        this.tokens = tokens;
-        this.authorizer = authorizer;
-    }
+public record DescribeDelegationTokenApi(DelegationTokens tokens, Authorizer authorizer)
+        implements KafkaApi<DescribeDelegationTokenRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -12,13 +12,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** ExpireDelegationToken, key 40, versions 1 and 2 (KIP-48): a token is good for less long, or no longer. */
-public final class ExpireDelegationTokenApi implements KafkaApi<ExpireDelegationTokenRequestData> {
-
-    private final DelegationTokens tokens;
-
-    public ExpireDelegationTokenApi(DelegationTokens tokens) {
-        this.tokens = tokens;
-    }
+public record ExpireDelegationTokenApi(DelegationTokens tokens) implements KafkaApi<ExpireDelegationTokenRequestData> {
 
     @Override
     public ApiKeys key() {

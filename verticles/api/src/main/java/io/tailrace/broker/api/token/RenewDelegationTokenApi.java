@@ -12,13 +12,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** RenewDelegationToken, key 39, versions 1 and 2 (KIP-48): a token is good for longer, up to the end of its life. */
-public final class RenewDelegationTokenApi implements KafkaApi<RenewDelegationTokenRequestData> {
-
-    private final DelegationTokens tokens;
-
-    public RenewDelegationTokenApi(DelegationTokens tokens) {
-        this.tokens = tokens;
-    }
+public record RenewDelegationTokenApi(DelegationTokens tokens) implements KafkaApi<RenewDelegationTokenRequestData> {
 
     @Override
     public ApiKeys key() {

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * What a controller is told once, at start.
+ *
+ * @param nodeId the node that it runs on
+ * @param clusterId the cluster that the node's data belongs to; becomes the id of a cluster that is yet to be formed
+ * @param features what this program supports, by feature name
+ * @param incarnationId of the process: who registers under this node's id with another one is a second process; empty not to look
+ * @param internalTopics what the topics of coordinators are meant to be; the controller does not create them, but adds replicas that are missing
+ */
+public record ControllerConfig(
+        int nodeId,
+        String clusterId,
+        TopicDefaults topics,
+        Map<String, FeatureLevels> features,
+        Optional<Uuid> incarnationId,
+        Liveness liveness,
+        List<InternalTopic> internalTopics,
+        Scaling scaling) {
+
+    /** With the usual rules for moves. */
+    public ControllerConfig(
+            int nodeId,
+            String clusterId,
+            TopicDefaults topics,
+            Map<String, FeatureLevels> features,
+            Optional<Uuid> incarnationId,
+            Liveness liveness,
+            List<InternalTopic> internalTopics) {
+        this(
+                nodeId,
+                clusterId,
+                topics,
+                features,
+                incarnationId,
+                liveness,
+                internalTopics,
+                new Scaling(Scaling.USUAL_DISK_MAX_PERCENT, Scaling.USUAL_SHUTDOWN_WAIT_MS));
+    }
+
+    /** With Kafka's own timings, and no check of the incarnation. */
+    public ControllerConfig(int nodeId, String clusterId, TopicDefaults topics, Map<String, FeatureLevels> features) {
+        this(nodeId, clusterId, topics, features, Optional.empty(), new Liveness(9_000, 4_000, true, 300_000));
+    }
+
+    /** Without topics of coordinators to look after. */
+    public ControllerConfig(
+            int nodeId,
+            String clusterId,
+            TopicDefaults topics,
+            Map<String, FeatureLevels> features,
+            Optional<Uuid> incarnationId,
+            Liveness liveness) {
+        this(nodeId, clusterId, topics, features, incarnationId, liveness, List.of());
+    }
+
+    /** The same on a node whose process has this incarnation. */
+    public ControllerConfig with(Uuid incarnation) {
+        return new ControllerConfig(
+                nodeId, clusterId, topics, features, Optional.of(incarnation), liveness, internalTopics, scaling);
+    }
+
+    /** The highest level of each feature, as a node tells the controller. */
+    public Map<String, Short> highestLevels() {
+        Map<String, Short> highest = new HashMap<>();
+        features.forEach((feature, levels) -> highest.put(feature, levels.highest()));
+        return highest;
+    }
+
+    public ControllerConfig {
+        features = Map.copyOf(features);
+        internalTopics = List.copyOf(internalTopics);
+    }
+
+    /**
+     * When a node counts as gone, and how often leadership is put in order.
+     *
+     * @param sessionTimeoutMs {@code broker.session.timeout.ms}: a node that is silent for so long is fenced
+     * @param suspicionMs how long a node may be silent once it is suspected: longer than from one heartbeat to the next; at most the session timeout
+     * @param rebalance {@code auto.leader.rebalance.enable}
+     * @param rebalanceIntervalMs {@code leader.imbalance.check.interval.seconds}
+     * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is away for so long are replaced; 0 for never
+     */
+    public record Liveness(
+            long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs, long replacementMs) {
+
+        /** Without replacement of nodes. */
+        public Liveness(long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs) {
+            this(sessionTimeoutMs, suspicionMs, rebalance, rebalanceIntervalMs, 0);
+        }
+    }
+
+    /**
+     * What holds back nodes that stop, and moves of replicas.
+     *
+     * @param diskMaxPercent {@code replica.move.disk.max.percent}: moves fill the disks of a node up to this part
+     * @param shutdownWaitMs {@code controlled.shutdown.wait.ms}: how long a node that stops waits for partitions that need it
+     */
+    public record Scaling(int diskMaxPercent, long shutdownWaitMs) {
+
+        /** The default of {@code replica.move.disk.max.percent}. */
+        public static final int USUAL_DISK_MAX_PERCENT = 85;
+
+        /** The default of {@code controlled.shutdown.wait.ms}. */
+        public static final long USUAL_SHUTDOWN_WAIT_MS = 30_000;
+    }
+
+    /**
+     * For requests that leave it open.
+     *
+     * @param partitions {@code num.partitions}
+     * @param replicationFactor {@code default.replication.factor}
+     * @param deletionAllowed {@code delete.topic.enable}
+     */
+    public record TopicDefaults(int partitions, int replicationFactor, boolean deletionAllowed) {}
+
+    /**
+     * Levels of one feature.
+     *
+     * @param initial what a new cluster starts with; 0 leaves the feature off
+     */
+    public record FeatureLevels(short lowest, short highest, short initial) {}
+}

@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.controller.scaling.HotLeaders;
+import io.tailrace.cluster.controller.scaling.MoveMeter;
+import io.tailrace.cluster.controller.scaling.NodeLoads;
+import io.tailrace.cluster.controller.scaling.ReplicaMoves;
+import io.tailrace.cluster.controller.scaling.ScalingNodes;
+import io.tailrace.cluster.controller.scaling.ScalingStates;
+import io.tailrace.cluster.controller.scaling.SlowCopies;
+import io.tailrace.cluster.controller.scaling.StoppingNodes;
+import io.tailrace.cluster.controller.scaling.WantedReplicas;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigPolicy;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerReply.ConfigOutcome;
+import io.tailrace.cluster.metadata.ControllerReply.ConfigsAltered;
+import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ControllerRequest.AllocateProducerIds;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterConfigs;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterCredentials;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterPartition;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterQuotas;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
+import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.ControllerRequest.ConfigAlteration;
+import io.tailrace.cluster.metadata.ControllerRequest.CreateAcls;
+import io.tailrace.cluster.metadata.ControllerRequest.CreatePartitions;
+import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
+import io.tailrace.cluster.metadata.ControllerRequest.DeleteAcls;
+import io.tailrace.cluster.metadata.ControllerRequest.DeleteTopics;
+import io.tailrace.cluster.metadata.ControllerRequest.ElectLeaders;
+import io.tailrace.cluster.metadata.ControllerRequest.FenceBroker;
+import io.tailrace.cluster.metadata.ControllerRequest.ListReassignments;
+import io.tailrace.cluster.metadata.ControllerRequest.RegisterBroker;
+import io.tailrace.cluster.metadata.ControllerRequest.ReportFailedReplicas;
+import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
+import io.tailrace.cluster.metadata.ControllerRequest.UpdateFeatures;
+import io.tailrace.cluster.metadata.MetadataRecord.FeatureChanged;
+import io.tailrace.cluster.metadata.NodeLoad;
+import io.tailrace.cluster.metadata.Outcome;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.config.TopicConfig;
+
+/** Sends each request to who decides it. */
+final class Decisions {
+
+    private final TopicNames names = new TopicNames();
+    private final TopicCreation creation;
+    private final TopicChanges topics;
+    private final ConfigAlterations configs;
+    private final BrokerChanges brokers;
+    private final FeatureChanges features;
+    private final Sessions sessions;
+    private final NodeMoves moves;
+    private final NodeHeartbeats heartbeats;
+    private final IsrChanges isrs;
+    private final ReplicaFailures failures;
+    private final Elections elections;
+    private final ReassignmentChanges reassignments;
+    private final InternalTopicSafeguards internalTopics;
+    private final ScalingStates scaling;
+    private final NodeLoads loads;
+    private final SlowCopies slowCopies;
+    private final ReplicaMoves replicas;
+    private final MoveMeter meter;
+    private final StoppingNodes stopping;
+
+    Decisions(ControllerConfig config, ConfigPolicy policy) {
+        creation = new TopicCreation(config, policy, names);
+        topics = new TopicChanges(config, names, creation);
+        configs = new ConfigAlterations(policy);
+        TopicRules rules = new TopicRules(policy);
+        sessions = new Sessions(config.liveness());
+        ReplicaIndex index = new ReplicaIndex();
+        moves = new NodeMoves(rules, index);
+        reassignments = new ReassignmentChanges(rules);
+        loads = new NodeLoads(index, config.scaling().diskMaxPercent());
+        slowCopies = new SlowCopies(loads);
+        meter = new MoveMeter(index, loads);
+        stopping = new StoppingNodes(config, moves, index, reassignments, loads);
+        heartbeats = new NodeHeartbeats(config, sessions, moves, stopping, new HotLeaders(config, loads));
+        scaling = new ScalingStates(config, sessions, index, reassignments);
+        brokers = new BrokerChanges(config, sessions, moves, heartbeats, scaling);
+        isrs = new IsrChanges(rules);
+        failures = new ReplicaFailures(rules);
+        elections = new Elections(rules);
+        internalTopics = new InternalTopicSafeguards(config.internalTopics(), moves);
+        replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);
+        features = new FeatureChanges(config);
+    }
+
+    /** What was drafted is void: goes back to this image. */
+    void reset(ClusterImage image) {
+        names.reset(image.topics().keySet());
+        moves.reset();
+        replicas.wake();
+    }
+
+    /** This node has begun to lead. */
+    void begin(ClusterImage image, long nowMs) {
+        sessions.begin(image.brokers().values(), nowMs);
+        loads.begin();
+        stopping.begin();
+        features.begin();
+    }
+
+    void suspect(int node, long nowMs) {
+        sessions.suspect(node, nowMs);
+    }
+
+    void ended(int node, long nowMs) {
+        sessions.ended(node, nowMs);
+    }
+
+    void voters(Set<Integer> nodes) {
+        stopping.voters(nodes);
+    }
+
+    /** What time alone brings about. */
+    void tick(long nowMs, Draft draft) {
+        moves.keepUp(draft.image());
+        heartbeats.tick(nowMs, draft);
+        scaling.tick(nowMs, draft);
+        internalTopics.proceed(draft);
+        replicas.proceed(draft);
+        meter.look(nowMs, draft.image(), replicas.isBlocked(), slowCopies.count());
+    }
+
+    List<FeatureChanged> initialFeatures() {
+        return features.initial();
+    }
+
+    ControllerReply decide(ControllerRequest request, TopicIds.Seed seed, long nowMs, Draft draft) {
+        return switch (request) {
+            case CreateTopics it -> {
+                replicas.placing(draft.image());
+                yield creation.decide(it, new TopicIds(seed), draft);
+            }
+            case DeleteTopics it -> topics.delete(it, draft);
+            case CreatePartitions it -> {
+                replicas.placing(draft.image());
+                yield topics.extend(it, draft);
+            }
+            case AlterConfigs it -> configure(it, draft);
+            case UpdateFeatures it -> features.decide(it, draft);
+            case AllocateProducerIds it -> brokers.allocate(it, draft);
+            case ElectLeaders it -> elections.decide(it, draft);
+            case AlterReassignments it -> {
+                ControllerReply reply = reassignments.alter(it, draft);
+                replicas.leaveToOperator(it, reply, draft);
+                yield reply;
+            }
+            case ListReassignments it -> ReassignmentChanges.list(it, draft.image(), replicas.own());
+            case RegisterBroker it -> register(it, nowMs, draft);
+            case UnregisterBroker it -> {
+                forget(it.nodeId());
+                yield brokers.unregister(it, draft);
+            }
+            case FenceBroker it -> brokers.fence(it, draft);
+            case BrokerHeartbeat it -> repairing(hear(it, nowMs, draft), draft);
+            case AlterPartition it -> repairing(isrs.decide(it, draft), draft);
+            case ReportFailedReplicas it -> failures.decide(it, draft);
+            case CreateAcls it -> AccessChanges.create(it, draft);
+            case DeleteAcls it -> AccessChanges.delete(it, draft);
+            case AlterCredentials it -> AccessChanges.alter(it, draft);
+            case AlterQuotas it -> AccessChanges.alter(it, draft);
+        };
+    }
+
+    private ControllerReply register(RegisterBroker request, long nowMs, Draft draft) {
+        ControllerReply reply = brokers.register(request, nowMs, draft);
+        if (reply instanceof ControllerReply.BrokerRegistered it && it.outcome().isOk()) {
+            features.heard(request.nodeId(), request.features(), draft);
+        }
+        return reply;
+    }
+
+    private ControllerReply hear(BrokerHeartbeat request, long nowMs, Draft draft) {
+        ControllerReply reply = heartbeats.decide(request, nowMs, draft);
+        if (reply instanceof HeartbeatTaken it && it.outcome().isOk()) {
+            features.heard(request.nodeId(), request.features(), draft);
+            return request.load().isEmpty()
+                    ? it
+                    : hear(request.nodeId(), request.load().get(), it, nowMs, draft);
+        }
+        return reply;
+    }
+
+    /** The node of the heartbeat has reported its load, and hears how moves are going. */
+    private HeartbeatTaken hear(int node, NodeLoad load, HeartbeatTaken reply, long nowMs, Draft draft) {
+        boolean isKnown = loads.heard(node, load, draft.image());
+        return new HeartbeatTaken(
+                reply.outcome(),
+                reply.caughtUp(),
+                reply.fenced(),
+                reply.shouldShutDown(),
+                !isKnown,
+                meter.progress(),
+                slowCopies.of(node, load, draft.image(), nowMs));
+    }
+
+    private void forget(int node) {
+        loads.forget(node);
+        slowCopies.forget(node);
+        stopping.forget(node);
+    }
+
+    /** A node may have come, or a replica caught up. */
+    private ControllerReply repairing(ControllerReply reply, Draft draft) {
+        if (!draft.units().isEmpty()) {
+            internalTopics.proceed(draft);
+            replicas.proceed(draft);
+        }
+        return reply;
+    }
+
+    private ControllerReply configure(AlterConfigs request, Draft draft) {
+        if (request.alterations().stream().anyMatch(Decisions::emptiesNode)) {
+            Draft trial = new Draft(draft.image());
+            configs.decide(request, trial);
+            Optional<Outcome> shortage = meter.shortage(trial.image());
+            if (shortage.isPresent()) {
+                return new ConfigsAltered(request.alterations().stream()
+                        .map(it -> new ConfigOutcome(it.target(), shortage.get()))
+                        .toList());
+            }
+        }
+        ControllerReply reply = configs.decide(request, draft);
+        List<ConfigTarget> trusted = request.alterations().stream()
+                .filter(it -> request.replace()
+                        || it.changes().stream()
+                                .anyMatch(change -> change.key().equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)))
+                .map(ConfigAlteration::target)
+                .toList();
+        if (request.alterations().stream().anyMatch(Decisions::setsReplicas)) {
+            replicas.wake();
+        }
+        ClusterImage image = draft.image();
+        moves.rulesChanged(
+                trusted.stream().anyMatch(it -> it.kind() == ConfigTarget.Kind.BROKER)
+                        ? image.topics().values()
+                        : trusted.stream()
+                                .filter(it -> it.kind() == ConfigTarget.Kind.TOPIC)
+                                .flatMap(it -> image.topic(it.name()).stream())
+                                .toList(),
+                draft);
+        return reply;
+    }
+
+    private static boolean emptiesNode(ConfigAlteration alteration) {
+        return alteration.target().kind() == ConfigTarget.Kind.BROKER
+                && alteration.changes().stream()
+                        .anyMatch(change -> change.key().equals(ScalingNodes.KEY)
+                                && change.value().equals(Optional.of(ScalingNodes.LEAVING)));
+    }
+
+    private static boolean setsReplicas(ConfigAlteration alteration) {
+        return alteration.changes().stream().anyMatch(change -> change.key().equals(WantedReplicas.KEY));
+    }
+
+    /** Whether the request wants to know what would happen, and nothing to happen. */
+    static boolean isDryRun(ControllerRequest request) {
+        return switch (request) {
+            case CreateTopics it -> it.validateOnly();
+            case CreatePartitions it -> it.validateOnly();
+            case AlterConfigs it -> it.validateOnly();
+            case UpdateFeatures it -> it.validateOnly();
+            case DeleteTopics it -> false;
+            case AllocateProducerIds it -> false;
+            case ElectLeaders it -> false;
+            case AlterReassignments it -> false;
+            case ListReassignments it -> false;
+            case RegisterBroker it -> false;
+            case UnregisterBroker it -> false;
+            case FenceBroker it -> false;
+            case BrokerHeartbeat it -> false;
+            case AlterPartition it -> false;
+            case ReportFailedReplicas it -> false;
+            case CreateAcls it -> false;
+            case DeleteAcls it -> false;
+            case AlterCredentials it -> false;
+            case AlterQuotas it -> false;
+        };
+    }
+}

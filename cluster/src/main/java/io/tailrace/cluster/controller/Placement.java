@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.PartitionImage;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Chooses the nodes of new partitions. Pure: the same nodes, topic and partitions give the same choice.
+ *
+ * <p>Each replica goes to the node with the fewest of this topic, in a rack that the partition is not in yet if there is one. So nodes differ by at most one
+ * leader and, unless racks prevent it, two replicas of the topic. Among equals, the order is that of a ring in which neighbours are in different racks. It begins
+ * elsewhere for each topic, so that small topics do not pile up on the first node. The followers of a node's partitions are spread, so the loss of a node loads
+ * all others alike.
+ *
+ * <p>Nodes that are fenced or leaving are used last, and never lead. How full a node is is not looked at.
+ */
+public final class Placement {
+
+    private final List<BrokerImage> usable;
+    private final List<BrokerImage> fenced;
+
+    private Placement(List<BrokerImage> usable, List<BrokerImage> fenced) {
+        this.usable = usable;
+        this.fenced = fenced;
+    }
+
+    public static Placement among(Collection<BrokerImage> brokers) {
+        return new Placement(
+                interleaved(brokers.stream().filter(BrokerImage::active).toList()),
+                interleaved(brokers.stream().filter(it -> !it.active()).toList()));
+    }
+
+    /** How many nodes there are to place on. */
+    int nodeCount() {
+        return usable.size() + fenced.size();
+    }
+
+    /** Whether any node may lead. */
+    boolean hasLeaders() {
+        return !usable.isEmpty();
+    }
+
+    /**
+     * The replicas of partitions that a topic gets, the leader of each first.
+     *
+     * @param before partitions that the topic has already
+     * @param replicationFactor at most {@link #nodeCount}, with {@link #hasLeaders}
+     */
+    public List<List<Integer>> replicas(Uuid topicId, List<PartitionImage> before, int count, int replicationFactor) {
+        long bits = topicId.getMostSignificantBits() ^ topicId.getLeastSignificantBits();
+        int start = (int) Long.remainderUnsigned(bits ^ (bits >>> 32), usable.size());
+        Shares leaders = new Shares(usable, start + before.size());
+        Shares replicas = new Shares(usable, start);
+        Shares others = new Shares(fenced, before.size());
+        for (PartitionImage partition : before) {
+            leaders.add(partition.replicas().getFirst());
+            partition.replicas().forEach(replicas::add);
+        }
+        // All leaders first: followers even out what these leave uneven.
+        List<List<Integer>> placed = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            int leader = leaders.take(List.of(), Set.of());
+            replicas.add(leader);
+            placed.add(new ArrayList<>(List.of(leader)));
+        }
+        for (int i = 0; i < count; i++) {
+            if ((before.size() + i) % usable.size() == 0) {
+                replicas.next++; // or a node's partitions would have the same followers each time round
+            }
+            List<Integer> chosen = placed.get(i);
+            Set<String> taken = new HashSet<>(Set.of(replicas.rack(chosen.getFirst())));
+            while (chosen.size() < replicationFactor) {
+                Shares from = chosen.size() < usable.size() ? replicas : others;
+                int follower = from.take(chosen, taken);
+                chosen.add(follower);
+                taken.add(from.rack(follower));
+            }
+        }
+        return placed;
+    }
+
+    /** A node that does not say where it is counts as being with all others that do not say. */
+    private static String rack(BrokerImage broker) {
+        return broker.rack().orElse("");
+    }
+
+    private static List<BrokerImage> interleaved(List<BrokerImage> brokers) {
+        Map<String, List<BrokerImage>> byRack = new TreeMap<>();
+        brokers.stream().sorted(Comparator.comparingInt(BrokerImage::id)).forEach(it -> byRack.computeIfAbsent(
+                        rack(it), any -> new ArrayList<>())
+                .add(it));
+        Map<Integer, List<BrokerImage>> rounds = new LinkedHashMap<>();
+        byRack.values().forEach(inRack -> {
+            for (int i = 0; i < inRack.size(); i++) {
+                rounds.computeIfAbsent(i, any -> new ArrayList<>()).add(inRack.get(i));
+            }
+        });
+        return new TreeMap<>(rounds).values().stream().flatMap(List::stream).toList();
+    }
+
+    /** How many replicas, or leaders, of one topic each of some nodes has. */
+    private static final class Shares {
+
+        private final List<BrokerImage> nodes;
+        private final Map<Integer, Integer> places = new HashMap<>();
+        private final int[] counts;
+        private final int racks;
+
+        /** The least that any node has, and how many nodes have so few. */
+        private int least;
+
+        private int withLeast;
+
+        /** The place in the ring that comes first among equals. */
+        private int next;
+
+        Shares(List<BrokerImage> nodes, int next) {
+            this.nodes = nodes;
+            this.next = next;
+            nodes.forEach(it -> places.put(it.id(), places.size()));
+            counts = new int[nodes.size()];
+            racks = (int) nodes.stream().map(Placement::rack).distinct().count();
+            withLeast = counts.length;
+        }
+
+        /** Counts one more; nothing for a node that is not one of these. */
+        void add(int node) {
+            Integer place = places.get(node);
+            if (place != null && counts[place]++ == least && --withLeast == 0) {
+                least++;
+                withLeast =
+                        (int) Arrays.stream(counts).filter(it -> it == least).count();
+            }
+        }
+
+        String rack(int node) {
+            return Placement.rack(nodes.get(Objects.requireNonNull(places.get(node))));
+        }
+
+        /**
+         * The node with the least, which then has one more.
+         *
+         * @param beside nodes that are left out; there are others
+         * @param taken racks that are avoided while there is another one
+         */
+        int take(List<Integer> beside, Set<String> taken) {
+            int best = -1;
+            boolean avoids = taken.size() < racks;
+            for (int i = 0; i < counts.length && (best < 0 || counts[best] > least); i++) {
+                int place = (next + i) % counts.length;
+                if ((best < 0 || counts[place] < counts[best]) && isFree(nodes.get(place), beside, avoids, taken)) {
+                    best = place;
+                }
+            }
+            next = best + 1;
+            int node = nodes.get(best).id();
+            add(node);
+            return node;
+        }
+
+        private static boolean isFree(BrokerImage node, List<Integer> beside, boolean avoids, Set<String> taken) {
+            return beside.stream().noneMatch(it -> it == node.id())
+                    && !(avoids && taken.contains(Placement.rack(node)));
+        }
+    }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicDifference;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which topics have replicas on which node: when a node comes or goes, the controller looks at what that node has, and not at all there is.
+ *
+ * <p>Made of an image at first; from then on it follows by what differs. A bit for each node and topic: 300 nodes and
+ * 100,000 topics take 4 MB.
+ */
+public final class ReplicaIndex {
+
+    private ClusterImage seen = ClusterImage.empty("");
+
+    /** By topic name. A number that a deleted topic had is given out again. */
+    private final Map<String, Integer> numbers = new HashMap<>();
+
+    private final List<String> names = new ArrayList<>();
+    private final BitSet used = new BitSet();
+
+    /** By node id: the numbers of the topics that have a replica there. */
+    private final Map<Integer, BitSet> topics = new HashMap<>();
+
+    /** By node id: replicas that stay there once all reassignments are over. */
+    private final Map<Integer, Integer> staying = new HashMap<>();
+
+    /** By node id: partitions that a reassignment adds there, and that have not caught up yet. */
+    private final Map<Integer, Set<TopicPartition>> copying = new HashMap<>();
+
+    /** By topic number: partitions that another replica than the preferred one leads, or none. */
+    private final Map<Integer, Integer> misled = new HashMap<>();
+
+    /** Forgets everything: this node does not lead, and an old image would take memory for nothing. */
+    void clear() {
+        seen = ClusterImage.empty("");
+        numbers.clear();
+        names.clear();
+        used.clear();
+        topics.clear();
+        staying.clear();
+        copying.clear();
+        misled.clear();
+    }
+
+    /** How many numbers topics have: {@link #topic} takes those below it. */
+    public int size() {
+        return names.size();
+    }
+
+    /** The topic of a number; empty if the number is free. */
+    public Optional<TopicImage> topic(int number, ClusterImage image) {
+        return used.get(number) ? image.topic(names.get(number)) : Optional.empty();
+    }
+
+    /** Replicas that a node has once all reassignments are over. */
+    public int staying(int node) {
+        return staying.getOrDefault(node, 0);
+    }
+
+    /** Partitions that a node copies for a reassignment. */
+    public Set<TopicPartition> copying(int node) {
+        return copying.getOrDefault(node, Set.of());
+    }
+
+    /** The topics of an image that have a replica on a node, always in the same order. */
+    public List<TopicImage> on(int node, ClusterImage image) {
+        follow(image);
+        List<TopicImage> found = new ArrayList<>();
+        topics.getOrDefault(node, new BitSet()).stream()
+                .forEach(number -> image.topic(names.get(number)).ifPresent(found::add));
+        return found;
+    }
+
+    /** The topics of an image with a partition that its preferred replica does not lead, always in the same order. */
+    List<TopicImage> misled(ClusterImage image) {
+        follow(image);
+        return misled.keySet().stream()
+                .sorted()
+                .flatMap(number -> image.topic(names.get(number)).stream())
+                .toList();
+    }
+
+    /** Takes in what changed since the last image; all there is, the first time. */
+    public void follow(ClusterImage image) {
+        image.topicsSince(seen).forEach(this::follow);
+        seen = image;
+    }
+
+    private void follow(TopicDifference topic) {
+        TopicImage before = topic.before();
+        TopicImage now = topic.now();
+        if (now != null) {
+            int number = numbers.computeIfAbsent(now.name(), this::number);
+            topic.forEachPartition((index, was, is) -> follow(now, number, was, is));
+        } else if (before != null) {
+            int number = Objects.requireNonNull(numbers.remove(before.name()));
+            before.partitions().forEach(it -> count(before.name(), it, -1));
+            misled.remove(number);
+            used.clear(number);
+            topics.values().forEach(there -> there.clear(number));
+        }
+    }
+
+    private int number(String name) {
+        int number = used.nextClearBit(0);
+        used.set(number);
+        if (number == names.size()) {
+            names.add(name);
+        } else {
+            names.set(number, name);
+        }
+        return number;
+    }
+
+    private void follow(TopicImage topic, int number, @Nullable PartitionImage before, @Nullable PartitionImage now) {
+        List<Integer> old = before == null ? List.of() : before.replicas();
+        List<Integer> replicas = now == null ? List.of() : now.replicas();
+        count(topic.name(), before, -1);
+        count(topic.name(), now, 1);
+        int change = isMisled(now) - isMisled(before);
+        if (change != 0 && misled.merge(number, change, Integer::sum) == 0) {
+            misled.remove(number);
+        }
+        for (int node : replicas) {
+            if (!old.contains(node)) {
+                topics.computeIfAbsent(node, first -> new BitSet()).set(number);
+            }
+        }
+        for (int node : old) {
+            if (!replicas.contains(node)
+                    && topic.partitions().stream().noneMatch(it -> it.replicas().contains(node))) {
+                topics.getOrDefault(node, new BitSet()).clear(number);
+            }
+        }
+    }
+
+    private static int isMisled(@Nullable PartitionImage partition) {
+        return partition == null || partition.leader() == partition.replicas().getFirst() ? 0 : 1;
+    }
+
+    private void count(String topic, @Nullable PartitionImage partition, int change) {
+        if (partition == null) {
+            return;
+        }
+        for (int node : partition.replicas()) {
+            if (!partition.removingReplicas().contains(node)) {
+                staying.merge(node, change, Integer::sum);
+            }
+            if (partition.addingReplicas().contains(node) && !partition.isr().contains(node)) {
+                Set<TopicPartition> there = copying.computeIfAbsent(node, first -> new HashSet<>());
+                TopicPartition it = new TopicPartition(topic, partition.index());
+                if (change > 0) {
+                    there.add(it);
+                } else {
+                    there.remove(it);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller.scaling;
+
+import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.controller.Draft;
+import io.tailrace.cluster.controller.InternalTopic;
+import io.tailrace.cluster.controller.ReassignmentChanges;
+import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Moves leaders away from nodes that receive much more from producers than others. Another replica that is in sync
+ * leads, and is preferred from then on: nothing is copied.
+ *
+ * <p>A partition that has moved stays for an hour, as far as this controller knows. Topics of coordinators stay: their
+ * groups would have to find them again.
+ */
+public final class HotLeaders {
+
+    /** A node may receive so much more than the average. */
+    private static final double MOST_ABOVE_AVERAGE = 0.1;
+
+    /** Less than this above the average is not worth a move. */
+    private static final long LEAST_BYTES_PER_SECOND = 1 << 20;
+
+    private static final int MOVES_AT_ONCE = 10;
+
+    static final long REST_MS = 3_600_000;
+
+    private record Led(TopicImage topic, PartitionImage partition, long bytesPerSecond) {
+
+        TopicPartition name() {
+            return new TopicPartition(topic.name(), partition.index());
+        }
+    }
+
+    private record Move(Led led, int to, long hottestAfter) {}
+
+    private final NodeLoads loads;
+    private final Set<String> coordinators;
+    private final Map<TopicPartition, Long> movedMs = new HashMap<>();
+
+    public HotLeaders(ControllerConfig config, NodeLoads loads) {
+        this.loads = loads;
+        this.coordinators =
+                config.internalTopics().stream().map(InternalTopic::name).collect(Collectors.toSet());
+    }
+
+    /** @param nodes that may lead */
+    public void balance(List<Integer> nodes, long nowMs, Draft draft) {
+        movedMs.values().removeIf(whenMs -> nowMs - whenMs >= REST_MS);
+        if (nodes.size() < 2 || loads.areAwaited(draft.image())) {
+            return;
+        }
+        Map<Integer, Long> received = new HashMap<>();
+        Map<Integer, List<Led>> led = new HashMap<>();
+        nodes.forEach(node -> received.put(node, 0L));
+        List<TopicImage> busy = loads.busy().stream()
+                .flatMap(it -> draft.image().topic(it).stream())
+                .toList();
+        for (TopicImage topic : busy) {
+            for (PartitionImage partition : topic.partitions()) {
+                long bytes = loads.bytesInPerSecond(topic.id(), partition.index());
+                if (bytes > 0 && received.containsKey(partition.leader())) {
+                    received.merge(partition.leader(), bytes, Long::sum);
+                    led.computeIfAbsent(partition.leader(), node -> new ArrayList<>())
+                            .add(new Led(topic, partition, bytes));
+                }
+            }
+        }
+        double average =
+                received.values().stream().mapToLong(it -> it).average().orElse(0);
+        double most = average + Math.max(LEAST_BYTES_PER_SECOND, average * MOST_ABOVE_AVERAGE);
+        Set<Integer> done = new HashSet<>();
+        for (int moves = 0; moves < MOVES_AT_ONCE; ) {
+            Optional<Integer> hottest = received.keySet().stream()
+                    .filter(node -> !done.contains(node) && received.getOrDefault(node, 0L) > most)
+                    .max(Comparator.comparing(node -> received.getOrDefault(node, 0L)));
+            if (hottest.isEmpty()) {
+                return;
+            }
+            int from = hottest.get();
+            List<Led> leaders = led.getOrDefault(from, List.of());
+            Optional<Move> best = leaders.stream()
+                    .filter(this::isFree)
+                    .flatMap(it -> it.partition().isr().stream()
+                            .filter(to -> to != from && received.containsKey(to))
+                            .map(to -> move(it, from, to, received)))
+                    .min(Comparator.comparingLong(Move::hottestAfter));
+            if (best.isPresent() && best.get().hottestAfter() < received.getOrDefault(from, 0L)) {
+                Led moved = best.get().led();
+                lead(moved, best.get().to(), draft);
+                movedMs.put(moved.name(), nowMs);
+                leaders.remove(moved);
+                received.merge(from, -moved.bytesPerSecond(), Long::sum);
+                received.merge(best.get().to(), moved.bytesPerSecond(), Long::sum);
+                moves++;
+            } else {
+                done.add(from);
+            }
+        }
+    }
+
+    private boolean isFree(Led led) {
+        return !ReassignmentChanges.isOngoing(led.partition())
+                && !coordinators.contains(led.topic().name())
+                && !movedMs.containsKey(led.name());
+    }
+
+    private static Move move(Led led, int from, int to, Map<Integer, Long> received) {
+        long left = received.getOrDefault(from, 0L) - led.bytesPerSecond();
+        long there = received.getOrDefault(to, 0L) + led.bytesPerSecond();
+        return new Move(led, to, Math.max(left, there));
+    }
+
+    private static void lead(Led led, int to, Draft draft) {
+        PartitionImage before = led.partition();
+        List<Integer> replicas = new ArrayList<>(before.replicas());
+        replicas.remove((Integer) to);
+        replicas.addFirst(to);
+        PartitionImage after = before.withReplicas(replicas, List.of(), List.of())
+                .withLeader(to)
+                .after(before);
+        draft.emitEach(List.of(new PartitionChanged(led.topic().id(), after)));
+    }
+}

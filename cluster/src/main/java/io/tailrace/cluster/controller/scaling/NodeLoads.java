@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller.scaling;
+
+import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.NodeLoad;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sizes of partitions and free space of nodes, as the nodes report them. Not in the metadata log: a new controller asks
+ * for all of it again.
+ *
+ * <p>Nodes of earlier releases report nothing. Their disks count as large enough, and partitions without a size as
+ * empty.
+ */
+public final class NodeLoads {
+
+    /** By partition number. */
+    private record Sizes(long[] bytes, long[] bytesInPerSecond) {}
+
+    private final ReplicaIndex index;
+    private final int diskMaxPercent;
+    private final Map<Integer, NodeLoad> nodes = new HashMap<>();
+
+    /** Nodes that were asked to report everything. */
+    private final Set<Integer> asked = new HashSet<>();
+
+    private final Map<Uuid, Sizes> topics = new HashMap<>();
+    private final Set<Uuid> busy = new HashSet<>();
+
+    /**
+     * By node: partitions that moved there, and from which look on the node's report has them; 0 while they are copied.
+     * Many small ones may arrive between two reports.
+     */
+    private final Map<Integer, Map<TopicPartition, Long>> arrivals = new HashMap<>();
+
+    /** @param diskMaxPercent moves fill a disk up to this part of what logs use or may use */
+    public NodeLoads(ReplicaIndex index, int diskMaxPercent) {
+        this.index = index;
+        this.diskMaxPercent = diskMaxPercent;
+    }
+
+    int diskMaxPercent() {
+        return diskMaxPercent;
+    }
+
+    /** This node has begun to lead, and knows nothing yet. */
+    public void begin() {
+        nodes.clear();
+        asked.clear();
+        topics.clear();
+        busy.clear();
+        arrivals.clear();
+    }
+
+    public void forget(int node) {
+        nodes.remove(node);
+        asked.remove(node);
+        arrivals.remove(node);
+    }
+
+    /** A partition is about to be copied to the node. */
+    void sent(int node, TopicPartition partition) {
+        arrivals.computeIfAbsent(node, first -> new HashMap<>()).put(partition, 0L);
+    }
+
+    /** Takes a report; false if the node has to begin anew, because this controller lacks what it reported before. */
+    public boolean heard(int node, NodeLoad load, ClusterImage image) {
+        if (!load.fromStart() && !nodes.containsKey(node)) {
+            asked.add(node);
+            return false;
+        }
+        asked.remove(node);
+        nodes.put(node, load);
+        Map<TopicPartition, Long> arrived = arrivals.get(node);
+        if (arrived != null) {
+            arrived.values().removeIf(look -> look > 0 && look <= load.looks());
+            // The next look may have begun before the copy was complete.
+            arrived.replaceAll((partition, look) ->
+                    look > 0 || index.copying(node).contains(partition) ? look : Long.valueOf(load.looks() + 2));
+        }
+        for (NodeLoad.Replica replica : load.led()) {
+            image.topic(replica.topicId()).ifPresent(topic -> take(topic, replica));
+        }
+        if (topics.size() > 2 * image.topics().size() + 100) {
+            topics.keySet().removeIf(it -> !image.topicNames().containsKey(it));
+            busy.retainAll(topics.keySet());
+        }
+        return true;
+    }
+
+    private void take(TopicImage topic, NodeLoad.Replica replica) {
+        int partitions = topic.partitions().size();
+        if (replica.partition() < 0 || replica.partition() >= partitions) {
+            return;
+        }
+        Sizes sizes = topics.computeIfAbsent(topic.id(), id -> new Sizes(new long[partitions], new long[partitions]));
+        if (sizes.bytes().length < partitions) {
+            sizes = new Sizes(
+                    Arrays.copyOf(sizes.bytes(), partitions), Arrays.copyOf(sizes.bytesInPerSecond(), partitions));
+            topics.put(topic.id(), sizes);
+        }
+        sizes.bytes()[replica.partition()] = replica.bytes();
+        sizes.bytesInPerSecond()[replica.partition()] = replica.bytesInPerSecond();
+        if (replica.bytesInPerSecond() > 0) {
+            busy.add(topic.id());
+        }
+    }
+
+    /** Whether an active node has not reported everything yet: no move is planned before. */
+    boolean areAwaited(ClusterImage image) {
+        return image.brokers().values().stream()
+                .anyMatch(it -> it.active()
+                        && (asked.contains(it.id())
+                                || Optional.ofNullable(nodes.get(it.id()))
+                                        .filter(load -> !load.isComplete())
+                                        .isPresent()));
+    }
+
+    /** What the node has reported last; null if nothing. */
+    @Nullable
+    NodeLoad of(int node) {
+        return nodes.get(node);
+    }
+
+    /** As large as the partition is on its leader. */
+    long bytes(Uuid topic, int partition) {
+        Sizes sizes = topics.get(topic);
+        return sizes == null || partition >= sizes.bytes().length ? 0 : sizes.bytes()[partition];
+    }
+
+    /** What producers write to the partition. */
+    long bytesInPerSecond(Uuid topic, int partition) {
+        Sizes sizes = topics.get(topic);
+        return sizes == null || partition >= sizes.bytesInPerSecond().length ? 0 : sizes.bytesInPerSecond()[partition];
+    }
+
+    /** Topics that producers write to, or wrote to. */
+    Set<Uuid> busy() {
+        return busy;
+    }
+
+    /**
+     * What moves may still put on the node's disks, once it has copied all that is on its way; negative if the disks
+     * are too full already.
+     */
+    long room(int node, ClusterImage image) {
+        NodeLoad load = nodes.get(node);
+        if (load == null) {
+            return Long.MAX_VALUE;
+        }
+        double most = (load.usedBytes() + (double) load.freeBytes()) * diskMaxPercent / 100;
+        Set<TopicPartition> arrived =
+                new HashSet<>(arrivals.getOrDefault(node, Map.of()).keySet());
+        arrived.removeAll(index.copying(node));
+        return (long) most - load.usedBytes() - missing(node, image) - missing(List.of(), arrived, image);
+    }
+
+    /** What a node lacks of the partitions that it copies. */
+    long missing(int node, ClusterImage image) {
+        NodeLoad load = nodes.get(node);
+        return missing(load == null ? List.of() : load.copying(), index.copying(node), image);
+    }
+
+    private long missing(List<NodeLoad.Replica> reported, Set<TopicPartition> copying, ClusterImage image) {
+        Map<Map.Entry<Uuid, Integer>, Long> copied = new HashMap<>();
+        reported.forEach(it -> copied.put(Map.entry(it.topicId(), it.partition()), it.bytes()));
+        long missing = 0;
+        for (TopicPartition partition : copying) {
+            Optional<Uuid> topic = image.topic(partition.topic()).map(TopicImage::id);
+            if (topic.isPresent()) {
+                long bytes = bytes(topic.get(), partition.partition());
+                long has = copied.getOrDefault(Map.entry(topic.get(), partition.partition()), 0L);
+                missing += Math.max(0, bytes - has);
+            }
+        }
+        return missing;
+    }
+}

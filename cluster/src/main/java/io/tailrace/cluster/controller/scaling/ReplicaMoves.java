@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller.scaling;
+
+import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.controller.Draft;
+import io.tailrace.cluster.controller.InternalTopic;
+import io.tailrace.cluster.controller.NodeMoves;
+import io.tailrace.cluster.controller.ReassignmentChanges;
+import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerReply.PartitionOutcome;
+import io.tailrace.cluster.metadata.ControllerReply.ReassignmentsAltered;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
+import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Moves replicas when the cluster grows or shrinks: a node that joins receives its share, one that leaves loses all it has, one that is lost is replaced, and
+ * partitions get the number of replicas that is wanted for them.
+ *
+ * <p>The controller goes through all topics, a few thousand partitions in each step, and plans each by itself ({@link TopicMoves}). A node copies
+ * {@link ScalingNodes#COPIES_AT_ONCE} replicas at a time; the next step begins when one of them has caught up. Topics of coordinators move last. No plan is kept: a new
+ * controller begins again with what the image says. After a pass in which nothing moved, the controller rests until a node or a setting changes.
+ */
+public final class ReplicaMoves {
+
+    private static final int PARTITIONS_IN_A_STEP = 5_000;
+
+    private final ReplicaIndex index;
+    private final ReassignmentChanges reassignments;
+    private final NodeMoves leaders;
+    private final NodeLoads loads;
+    private final StoppingNodes stopping;
+    private final int defaultFactor;
+    private final boolean rebalancesLeaders;
+    private final Map<String, InternalTopic> internalTopics = new HashMap<>();
+
+    private final Set<TopicPartition> own = new HashSet<>();
+
+    private Map<Integer, BrokerImage> brokers = Map.of();
+    private Map<String, Map<String, String>> settings = Map.of();
+
+    /** The next topic, by its number in the index; those of coordinators come in a second round. */
+    private int next;
+
+    private boolean quiet = true;
+    private boolean resting;
+
+    /** In this pass and in the last one: whether a replica found no space. */
+    private boolean blocked;
+
+    private boolean wasBlocked;
+
+    public ReplicaMoves(
+            ControllerConfig config,
+            ReplicaIndex index,
+            ReassignmentChanges reassignments,
+            NodeMoves leaders,
+            NodeLoads loads,
+            StoppingNodes stopping) {
+        this.index = index;
+        this.reassignments = reassignments;
+        this.leaders = leaders;
+        this.loads = loads;
+        this.stopping = stopping;
+        this.defaultFactor = config.topics().replicationFactor();
+        this.rebalancesLeaders = config.liveness().rebalance();
+        config.internalTopics().forEach(it -> internalTopics.put(it.name(), it));
+    }
+
+    /** Partitions that this controller has begun to move by itself. */
+    public Set<TopicPartition> own() {
+        return own;
+    }
+
+    /** Whether replicas have to move and no node has space for them. */
+    public boolean isBlocked() {
+        return blocked || wasBlocked;
+    }
+
+    /**
+     * An operator has moved replicas: nodes that join receive no more by themselves, and a topic keeps the number of replicas that the operator chose. A request
+     * that only cancels, or that was rejected, changes neither.
+     */
+    public void leaveToOperator(AlterReassignments request, ControllerReply reply, Draft draft) {
+        Set<TopicPartition> moved = reply instanceof ReassignmentsAltered altered
+                ? altered.partitions().stream()
+                        .filter(it -> it.outcome().isOk())
+                        .map(PartitionOutcome::partition)
+                        .collect(Collectors.toSet())
+                : Set.of();
+        List<TopicPartition> placed = request.reassignments().stream()
+                .filter(it -> it.replicas().isPresent() && moved.contains(it.partition()))
+                .map(Reassignment::partition)
+                .toList();
+        if (placed.isEmpty()) {
+            return;
+        }
+        placed.forEach(own::remove);
+        ClusterImage image = draft.image();
+        List<ConfigChanged> changes = new ArrayList<>();
+        for (int node : image.brokers().keySet()) {
+            if (ScalingNodes.state(node, image).equals(ScalingNodes.JOINING)) {
+                changes.add(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(ScalingNodes.KEY)));
+            }
+        }
+        placed.stream()
+                .map(TopicPartition::topic)
+                .distinct()
+                .filter(it -> image.configs(ConfigTarget.topic(it)).containsKey(WantedReplicas.KEY))
+                .forEach(it ->
+                        changes.add(new ConfigChanged(ConfigTarget.topic(it), Map.of(), List.of(WantedReplicas.KEY))));
+        draft.emitEach(changes);
+    }
+
+    /** New partitions are placed: if few nodes stay, some may be on nodes that leave. */
+    public void placing(ClusterImage image) {
+        if (image.brokers().keySet().stream()
+                .anyMatch(node -> !ScalingNodes.isStaying(node, image) && !ScalingNodes.isStateless(node, image))) {
+            wake();
+        }
+    }
+
+    /** Looks at all topics again: a setting has changed, or what was drafted is void. */
+    public void wake() {
+        next = 0;
+        quiet = true;
+        resting = false;
+        blocked = false;
+    }
+
+    /** Begins what can be moved now. */
+    public @SuppressWarnings("ReferenceEquality") // images share what did not change
+    void proceed(Draft draft) {
+        ClusterImage image = draft.image();
+        if (image.brokers().size() < 2) {
+            return;
+        }
+        if (image.brokers() != brokers || image.brokerConfigs() != settings) {
+            brokers = image.brokers();
+            settings = image.brokerConfigs();
+            wake();
+        }
+        if (resting || ScalingNodes.arePaused(image) || loads.areAwaited(image)) {
+            return;
+        }
+        index.follow(image);
+        ScalingNodes nodes = new ScalingNodes(image, index, loads, stopping.nodes());
+        for (int left = PARTITIONS_IN_A_STEP; left > 0 && next < 2 * index.size(); next++) {
+            TopicImage topic = index.topic(next % index.size(), draft.image()).orElse(null);
+            if (topic != null && internalTopics.containsKey(topic.name()) == (next >= index.size())) {
+                left -= topic.partitions().size();
+                if (!move(topic, nodes, draft)) {
+                    return;
+                }
+            }
+        }
+        if (next >= 2 * index.size()) {
+            endPass(nodes, draft);
+        }
+    }
+
+    /** Whether the next topic may follow: no replica of this one waits for room. */
+    private boolean move(TopicImage topic, ScalingNodes nodes, Draft draft) {
+        InternalTopic internal = internalTopics.get(topic.name());
+        WantedReplicas wanted = internal == null
+                ? WantedReplicas.of(topic.configs(), defaultFactor)
+                : WantedReplicas.atLeast(internal.replicationFactor());
+        TopicMoves plan = new TopicMoves(topic, nodes);
+        plan.replace(wanted.least(), wanted.most());
+        if (!plan.isWaiting()) {
+            plan.fill();
+        }
+        if (nodes.isChanging() || !plan.reassignments().isEmpty()) {
+            plan.spreadLeaders();
+        }
+        List<Reassignment> moves = plan.reassignments();
+        if (!moves.isEmpty()) {
+            quiet = false;
+            if (plan.isShrunk() && internal == null && !topic.configs().containsKey(WantedReplicas.KEY)) {
+                remember(topic, draft);
+            }
+            moves.forEach(it -> own.add(it.partition()));
+            reassignments.alter(new AlterReassignments(moves, true), draft);
+            index.follow(draft.image());
+        }
+        blocked |= plan.isBlocked();
+        quiet &= !plan.isWaiting() && !plan.isMoving() && !plan.isBlocked();
+        return !plan.isWaiting();
+    }
+
+    /** The topic gets as many replicas again as it has now, once there are nodes for them. */
+    private static void remember(TopicImage topic, Draft draft) {
+        int replicas = topic.partitions().stream()
+                .mapToInt(it -> it.replicas().size() - it.removingReplicas().size())
+                .max()
+                .orElse(1);
+        draft.emit(new ConfigChanged(
+                ConfigTarget.topic(topic.name()),
+                Map.of(WantedReplicas.KEY, WantedReplicas.again(replicas)),
+                List.of()));
+    }
+
+    private void endPass(ScalingNodes nodes, Draft draft) {
+        resting = quiet;
+        if (quiet) {
+            own.clear();
+        }
+        next = 0;
+        quiet = true;
+        wasBlocked = blocked;
+        blocked = false;
+        if (resting && !nodes.joining().isEmpty()) {
+            draft.emitEach(nodes.joining().stream()
+                    .map(node -> new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(ScalingNodes.KEY)))
+                    .toList());
+            settings = draft.image().brokerConfigs();
+            if (rebalancesLeaders) {
+                leaders.rebalance(draft);
+            }
+        }
+    }
+}

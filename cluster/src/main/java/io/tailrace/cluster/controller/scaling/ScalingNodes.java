@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller.scaling;
+
+import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The nodes of a cluster as {@link ReplicaMoves} sees them: which may take replicas, which must lose theirs, and how many each has.
+ *
+ * <p>The broker setting {@value #KEY} says how a node takes part in scaling. Every release accepts it, so no metadata record is new.
+ */
+public final class ScalingNodes {
+
+    /** The setting of a node. A node without it keeps what it has. */
+    public static final String KEY = "node.scaling";
+
+    /** The setting of a node, or of all nodes: how fast a node copies replicas that move to it, in bytes per second; 0 for no limit. */
+    public static final String RATE_KEY = "replica.move.max.bytes.per.second";
+
+    /** The node is new and receives its share of the replicas. */
+    public static final String JOINING = "joining";
+
+    /** The node is about to be removed and loses all its replicas. */
+    public static final String LEAVING = "leaving";
+
+    /** The node has been away for too long; other nodes replace its replicas. */
+    static final String LOST = "lost";
+
+    /** Set for a node that keeps no replicas and may disappear at any time. The controller sets it when such a node registers. */
+    public static final String STATELESS = "node.stateless";
+
+    /** Among the features that a node registers with: level 0 for a stateless node; others do not name it. */
+    public static final String STORAGE = "node.storage";
+
+    /** Set for all nodes: no replica moves by itself. */
+    static final String PAUSED = "paused";
+
+    /** Replicas that one node copies at the same time. */
+    public static final int COPIES_AT_ONCE = 10;
+
+    private final List<Integer> takers = new ArrayList<>();
+    private final List<Integer> joining = new ArrayList<>();
+    private final Set<Integer> leaving = new HashSet<>();
+    private final Set<Integer> lost = new HashSet<>();
+    private final Map<Integer, String> racks = new HashMap<>();
+    private final Map<Integer, Integer> replicas = new HashMap<>();
+    private final Map<Integer, Integer> room = new HashMap<>();
+    private final Map<Integer, Long> roomBytes = new HashMap<>();
+    private final NodeLoads loads;
+
+    /** @param stopping nodes that receive nothing, since they are about to stop */
+    ScalingNodes(ClusterImage image, ReplicaIndex index, NodeLoads loads, Set<Integer> stopping) {
+        this.loads = loads;
+        for (BrokerImage broker : image.brokers().values()) {
+            int node = broker.id();
+            racks.put(node, broker.rack().orElse(""));
+            replicas.put(node, index.staying(node));
+            room.put(node, COPIES_AT_ONCE - index.copying(node).size());
+            roomBytes.put(node, loads.room(node, image));
+            boolean active = broker.active() && !stopping.contains(node);
+            if (isStateless(node, image)) {
+                if (index.staying(node) > 0) {
+                    leaving.add(node); // it kept replicas before
+                }
+                continue;
+            }
+            switch (state(node, image)) {
+                case LEAVING -> leaving.add(node);
+                case LOST -> lost.add(node);
+                case JOINING -> {
+                    if (active) {
+                        takers.add(node);
+                        joining.add(node);
+                    }
+                }
+                default -> {
+                    if (active) {
+                        takers.add(node);
+                    }
+                }
+            }
+        }
+    }
+
+    /** How a node takes part in scaling; empty if it just keeps what it has. */
+    static String state(int node, ClusterImage image) {
+        return image.configs(ConfigTarget.broker(node)).getOrDefault(KEY, "");
+    }
+
+    /** The values that the setting may have for one node, or for all nodes. */
+    public static List<String> states(boolean everyNode) {
+        return everyNode ? List.of(PAUSED) : List.of(JOINING, LEAVING, LOST);
+    }
+
+    /** Whether an operator has paused all moves. */
+    public static boolean arePaused(ClusterImage image) {
+        return PAUSED.equals(image.configs(ConfigTarget.brokerDefaults()).get(KEY));
+    }
+
+    /** Whether new replicas may be placed on the node. */
+    public static boolean isStaying(int node, ClusterImage image) {
+        String state = state(node, image);
+        return !state.equals(LEAVING) && !state.equals(LOST) && !isStateless(node, image);
+    }
+
+    /** Whether the node keeps no replicas. */
+    public static boolean isStateless(int node, ClusterImage image) {
+        return image.configs(ConfigTarget.broker(node)).containsKey(STATELESS);
+    }
+
+    /** How many nodes there are for the replicas of a new partition. */
+    public static long placeable(ClusterImage image) {
+        return image.brokers().values().stream()
+                .filter(it -> it.active() && isStaying(it.id(), image))
+                .count();
+    }
+
+    /** Active nodes that may take replicas. */
+    List<Integer> takers() {
+        return takers;
+    }
+
+    /** Those of the {@link #takers} that receive their share. */
+    List<Integer> joining() {
+        return joining;
+    }
+
+    /** Whether any node joins, leaves or is lost. */
+    boolean isChanging() {
+        return !joining.isEmpty() || !leaving.isEmpty() || !lost.isEmpty();
+    }
+
+    /** Nodes whose replicas have to move: those that leave, and those that are lost. */
+    Set<Integer> gone() {
+        Set<Integer> gone = new HashSet<>(leaving);
+        gone.addAll(lost);
+        return gone;
+    }
+
+    boolean isLeaving(int node) {
+        return leaving.contains(node);
+    }
+
+    /** Also a node that is not registered any more. */
+    boolean isLost(int node) {
+        return lost.contains(node) || !racks.containsKey(node);
+    }
+
+    String rack(int node) {
+        return racks.getOrDefault(node, "");
+    }
+
+    int replicas(int node) {
+        return replicas.getOrDefault(node, 0);
+    }
+
+    /** Whether the node may begin to copy one more replica. */
+    boolean hasRoom(int node) {
+        return room.getOrDefault(node, 0) > 0;
+    }
+
+    /** What a new replica of the partition takes. */
+    long bytes(TopicImage topic, int partition) {
+        return loads.bytes(topic.id(), partition);
+    }
+
+    /** Whether the disks of the node have space for so many bytes more; always for an empty replica. */
+    boolean fits(int node, long bytes) {
+        return bytes == 0 || bytes <= roomBytes.getOrDefault(node, Long.MAX_VALUE);
+    }
+
+    /** What moves may still put on the disks of all nodes that take replicas. */
+    long freeBytes() {
+        long sum = 0;
+        for (int node : takers) {
+            long free = Math.max(0, roomBytes.getOrDefault(node, Long.MAX_VALUE));
+            sum = free > Long.MAX_VALUE - sum ? Long.MAX_VALUE : sum + free;
+        }
+        return sum;
+    }
+
+    /** The node that takes one more replica beside these: in a new rack if there is one, then the one with the lowest load. */
+    OptionalInt taker(List<Integer> beside, long bytes, Comparator<Integer> byLoad) {
+        Set<String> used = racks(beside);
+        return takers.stream()
+                .filter(node -> !beside.contains(node) && fits(node, bytes))
+                .min(Comparator.<Integer, Boolean>comparing(node -> used.contains(rack(node)))
+                        .thenComparing(byLoad))
+                .map(OptionalInt::of)
+                .orElse(OptionalInt.empty());
+    }
+
+    /** The racks of some nodes. */
+    Set<String> racks(List<Integer> some) {
+        return some.stream().map(this::rack).collect(Collectors.toSet());
+    }
+
+    /** A replica moves; {@code from} is {@code PartitionImage#NO_LEADER} for one that is added. */
+    void moved(TopicImage topic, int partition, int from, int to) {
+        long bytes = bytes(topic, partition);
+        loads.sent(to, new TopicPartition(topic.name(), partition));
+        replicas.merge(from, -1, Integer::sum);
+        replicas.merge(to, 1, Integer::sum);
+        room.merge(to, -1, Integer::sum);
+        roomBytes.computeIfPresent(to, (node, free) -> free == Long.MAX_VALUE ? free : Long.valueOf(free - bytes));
+    }
+}

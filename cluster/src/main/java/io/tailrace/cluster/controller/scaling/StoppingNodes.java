@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller.scaling;
+
+import io.tailrace.cluster.controller.BrokerChanges;
+import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.controller.Draft;
+import io.tailrace.cluster.controller.NodeMoves;
+import io.tailrace.cluster.controller.ReassignmentChanges;
+import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
+import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Lets nodes that stop at the same time wait for each other: without the node, a partition would have fewer replicas in
+ * sync than {@code min.insync.replicas}, or the metadata log no majority.
+ *
+ * <pre>
+ * time since the node asked   | while it is needed
+ * first 5 s                   | it waits: a node that is missing may come back, as in a restart
+ * then                        | other nodes copy the partition, in place of replicas whose nodes are away;
+ *                             | another node gets the vote ({@link VoteMove})
+ * controlled.shutdown.wait.ms | it stops as it is
+ * </pre>
+ *
+ * Nodes do not wait if all of them stop: no node would be left to copy anything.
+ */
+public final class StoppingNodes {
+
+    /** Data moves only after this time: a restart moves nothing. */
+    public static final long COPY_AFTER_MS = 5_000;
+
+    private final long longestMs;
+    private final NodeMoves moves;
+    private final ReplicaIndex index;
+    private final ReassignmentChanges reassignments;
+    private final NodeLoads loads;
+
+    /** Nodes that vote in the metadata log. */
+    private Set<Integer> voters = Set.of();
+
+    /** By node: when it first asked to stop. */
+    private final Map<Integer, Long> sinceMs = new HashMap<>();
+
+    public StoppingNodes(
+            ControllerConfig config,
+            NodeMoves moves,
+            ReplicaIndex index,
+            ReassignmentChanges reassignments,
+            NodeLoads loads) {
+        this.longestMs = config.scaling().shutdownWaitMs();
+        this.moves = moves;
+        this.index = index;
+        this.reassignments = reassignments;
+        this.loads = loads;
+    }
+
+    /** This node has begun to lead: nodes that still want to stop ask again. */
+    public void begin() {
+        sinceMs.clear();
+    }
+
+    public void voters(Set<Integer> nodes) {
+        voters = nodes;
+    }
+
+    /** Nodes that have asked to stop, and have not started since. */
+    public Set<Integer> nodes() {
+        return sinceMs.keySet();
+    }
+
+    /** The node does not want to stop, or has stopped. */
+    public void forget(int node) {
+        sinceMs.remove(node);
+    }
+
+    /** Whether every active node with storage has asked to stop. */
+    private boolean areAll(ClusterImage image) {
+        return image.brokers().values().stream()
+                .noneMatch(it ->
+                        it.active() && !sinceMs.containsKey(it.id()) && !ScalingNodes.isStateless(it.id(), image));
+    }
+
+    /** The node asks to stop: whether it has to wait. Begins to copy what needs it, after a while. */
+    public boolean hasToWait(int node, long nowMs, Draft draft) {
+        long waitedMs = nowMs - sinceMs.computeIfAbsent(node, first -> nowMs);
+        if (waitedMs >= longestMs || areAll(draft.image())) {
+            return false;
+        }
+        List<TopicPartition> needing = moves.needing(node, draft.image(), ScalingNodes.COPIES_AT_ONCE);
+        if (!needing.isEmpty() && waitedMs >= COPY_AFTER_MS && !ScalingNodes.arePaused(draft.image())) {
+            copy(needing, draft);
+        }
+        return !needing.isEmpty() || isMajority(node, draft.image());
+    }
+
+    /** Whether the metadata log would lose its majority with the node, and another voter is away that may come back. */
+    private boolean isMajority(int node, ClusterImage image) {
+        long others = voters.stream()
+                .filter(it -> it != node && BrokerChanges.isActive(it, image))
+                .count();
+        return voters.contains(node) && others <= voters.size() / 2 && others < voters.size() - 1;
+    }
+
+    private void copy(List<TopicPartition> needing, Draft draft) {
+        ScalingNodes nodes = new ScalingNodes(draft.image(), index, loads, nodes());
+        List<Reassignment> copies = new ArrayList<>();
+        Set<Integer> replaced = new HashSet<>();
+        for (TopicPartition named : needing) {
+            TopicImage topic = draft.image().topic(named.topic()).orElseThrow();
+            PartitionImage partition = topic.partitions().get(named.partition());
+            if (!ReassignmentChanges.isOngoing(partition)) {
+                standIn(topic, partition, nodes).ifPresent(replicas -> {
+                    copies.add(new Reassignment(named, Optional.of(replicas)));
+                    partition.replicas().stream()
+                            .filter(it -> !replicas.contains(it))
+                            .forEach(replaced::add);
+                });
+            }
+        }
+        if (!copies.isEmpty()) {
+            reassignments.alter(new AlterReassignments(copies, false), draft);
+            index.follow(draft.image());
+            // They receive their share again when they return.
+            draft.emitEach(replaced.stream()
+                    .filter(it -> draft.image().brokers().containsKey(it)
+                            && ScalingNodes.state(it, draft.image()).isEmpty())
+                    .map(it -> new ConfigChanged(
+                            ConfigTarget.broker(it), Map.of(ScalingNodes.KEY, ScalingNodes.JOINING), List.of()))
+                    .toList());
+        }
+    }
+
+    /**
+     * The replicas with an active node in the place of one that is away; empty if there is none, or it copies enough
+     * already.
+     */
+    private static Optional<List<Integer>> standIn(TopicImage topic, PartitionImage partition, ScalingNodes nodes) {
+        Optional<Integer> away = partition.replicas().stream()
+                .filter(it -> !partition.isr().contains(it) && !nodes.takers().contains(it))
+                .findFirst();
+        OptionalInt taker = nodes.taker(
+                partition.replicas(),
+                nodes.bytes(topic, partition.index()),
+                Comparator.<Integer>comparingInt(nodes::replicas).thenComparingInt(it -> it));
+        if (away.isEmpty() || taker.isEmpty() || !nodes.hasRoom(taker.getAsInt())) {
+            return Optional.empty();
+        }
+        List<Integer> replicas = new ArrayList<>(partition.replicas());
+        replicas.set(replicas.indexOf(away.get()), taker.getAsInt());
+        nodes.moved(topic, partition.index(), away.get(), taker.getAsInt());
+        return Optional.of(replicas);
+    }
+}

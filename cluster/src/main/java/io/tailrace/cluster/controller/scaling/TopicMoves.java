@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller.scaling;
+
+import io.tailrace.cluster.controller.ReassignmentChanges;
+import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Plans where the replicas of one topic go while nodes join and leave.
+ *
+ * <p>Only replicas that must move do: those on nodes that leave, and the share of a node that joins. Afterwards the nodes differ by at most one replica of the
+ * topic and one preferred leader, as far as the replicas that stay allow it. A move never puts replicas into fewer racks. A partition that is being reassigned,
+ * or has no leader to copy from, stays as it is; so does a replica that no disk has space for.
+ */
+final class TopicMoves {
+
+    private final TopicImage topic;
+    private final ScalingNodes nodes;
+
+    /** By partition: its replicas once this plan is carried out, the preferred leader first. */
+    private final List<List<Integer>> targets = new ArrayList<>();
+
+    /** By node: replicas of this topic, and partitions that prefer the node as leader. */
+    private final Map<Integer, Integer> replicas = new HashMap<>();
+
+    private final Map<Integer, Integer> preferred = new HashMap<>();
+
+    private boolean waiting;
+    private boolean blocked;
+    private boolean shrunk;
+
+    TopicMoves(TopicImage topic, ScalingNodes nodes) {
+        this.topic = topic;
+        this.nodes = nodes;
+        for (PartitionImage partition : topic.partitions()) {
+            List<Integer> target = new ArrayList<>(partition.replicas());
+            target.removeAll(partition.removingReplicas());
+            targets.add(target);
+            target.forEach(node -> replicas.merge(node, 1, Integer::sum));
+            preferred.merge(target.getFirst(), 1, Integer::sum);
+        }
+    }
+
+    /** Whether a replica has to move and its new node copies as many as it may already. */
+    boolean isWaiting() {
+        return waiting;
+    }
+
+    /** Whether a replica has to move and no node has space for it on its disks. */
+    boolean isBlocked() {
+        return blocked;
+    }
+
+    /** Whether a reassignment of an earlier plan, or of an operator, is under way. */
+    boolean isMoving() {
+        return topic.partitions().stream().anyMatch(ReassignmentChanges::isOngoing);
+    }
+
+    /** Whether a partition loses a replica without getting another, because too few nodes stay. */
+    boolean isShrunk() {
+        return shrunk;
+    }
+
+    /** The reassignments that carry the plan out. */
+    List<Reassignment> reassignments() {
+        List<Reassignment> changed = new ArrayList<>();
+        for (PartitionImage partition : topic.partitions()) {
+            List<Integer> target = targets.get(partition.index());
+            if (isSettled(partition) && !target.equals(partition.replicas())) {
+                changed.add(new Reassignment(
+                        new TopicPartition(topic.name(), partition.index()), Optional.of(List.copyOf(target))));
+            }
+        }
+        return changed;
+    }
+
+    /**
+     * Takes replicas from nodes that leave or are lost, and brings each partition to the wanted number.
+     *
+     * @param least replicas that each partition should have, as far as there are nodes; 0 for as many as it has
+     * @param most replicas above this number are removed
+     */
+    void replace(int least, int most) {
+        for (PartitionImage partition : topic.partitions()) {
+            if (isSettled(partition)) {
+                List<Integer> target = targets.get(partition.index());
+                partition.replicas().stream().filter(this::isGone).forEach(node -> replace(node, partition, target));
+                add(least - target.size(), partition.index(), target);
+                while (target.size() > most && removeOne(partition, target)) {
+                    continue;
+                }
+            }
+        }
+    }
+
+    /** Moves replicas from the nodes with most of this topic to those that join, until these have their share. */
+    void fill() {
+        List<Integer> hungry = new ArrayList<>(nodes.joining());
+        while (!hungry.isEmpty()) {
+            int taker = hungry.stream().min(byLoad()).orElseThrow();
+            if (!fill(taker)) {
+                hungry.remove((Integer) taker);
+            }
+        }
+    }
+
+    /** Changes the order of replicas so that no node is preferred as leader much more often than another. Copies nothing. */
+    void spreadLeaders() {
+        boolean changed = true;
+        while (changed) {
+            changed = false;
+            for (PartitionImage partition : topic.partitions()) {
+                List<Integer> target = targets.get(partition.index());
+                int first = target.getFirst();
+                OptionalInt better = target.stream()
+                        .mapToInt(it -> it)
+                        .filter(node -> preferred(first) - preferred(node) >= 2
+                                && nodes.takers().contains(node))
+                        .findFirst();
+                if (better.isPresent() && isSettled(partition)) {
+                    int place = target.indexOf(better.getAsInt());
+                    target.set(0, better.getAsInt());
+                    target.set(place, first);
+                    prefer(first, better.getAsInt());
+                    changed = true;
+                }
+            }
+        }
+    }
+
+    private static boolean isSettled(PartitionImage partition) {
+        return partition.leader() != PartitionImage.NO_LEADER && !ReassignmentChanges.isOngoing(partition);
+    }
+
+    private boolean isGone(int node) {
+        return nodes.isLeaving(node) || nodes.isLost(node);
+    }
+
+    private void replace(int node, PartitionImage partition, List<Integer> target) {
+        int place = target.indexOf(node);
+        List<Integer> others = new ArrayList<>(target);
+        others.remove(place);
+        OptionalInt taker = taker(others, partition.index());
+        if (taker.isPresent()) {
+            if (nodes.hasRoom(taker.getAsInt())) {
+                move(partition.index(), place, taker.getAsInt());
+            } else {
+                waiting = true;
+            }
+        } else if (!others.containsAll(nodes.takers())) {
+            blocked = true;
+        } else if (nodes.isLeaving(node) && others.stream().anyMatch(partition.isr()::contains)) {
+            remove(target, node);
+            shrunk = true;
+        }
+    }
+
+    /** Adds all that are missing at once, as far as there are nodes: the partition is copied in one go. */
+    private void add(int missing, int partition, List<Integer> target) {
+        List<Integer> beside = new ArrayList<>(target);
+        for (int i = 0; i < missing; i++) {
+            taker(beside, partition).ifPresentOrElse(beside::add, () -> blocked |= !beside.containsAll(nodes.takers()));
+        }
+        List<Integer> added = beside.subList(target.size(), beside.size());
+        if (added.stream().allMatch(nodes::hasRoom)) {
+            added.forEach(taker -> count(partition, PartitionImage.NO_LEADER, taker));
+            target.addAll(added);
+        } else {
+            waiting = true;
+        }
+    }
+
+    /** Of the node with most replicas; the last replica in sync stays. */
+    private boolean removeOne(PartitionImage partition, List<Integer> target) {
+        Optional<Integer> fullest = target.stream()
+                .filter(node -> target.stream()
+                        .anyMatch(
+                                other -> !other.equals(node) && partition.isr().contains(other)))
+                .max(byLoad());
+        fullest.ifPresent(node -> remove(target, node));
+        return fullest.isPresent();
+    }
+
+    private OptionalInt taker(List<Integer> beside, int partition) {
+        return nodes.taker(beside, nodes.bytes(topic, partition), byLoad());
+    }
+
+    private Comparator<Integer> byLoad() {
+        return Comparator.<Integer>comparingInt(this::replicas)
+                .thenComparingInt(nodes::replicas)
+                .thenComparingInt(node -> node);
+    }
+
+    private boolean fill(int taker) {
+        List<Integer> givers = nodes.takers().stream()
+                .filter(giver -> relieves(giver, taker))
+                .sorted(byLoad().reversed())
+                .toList();
+        for (int giver : givers) {
+            Optional<PartitionImage> movable = movable(giver, taker);
+            if (movable.isPresent()) {
+                if (!nodes.hasRoom(taker)) {
+                    waiting = true;
+                    return false;
+                }
+                int partition = movable.get().index();
+                move(partition, targets.get(partition).indexOf(giver), taker);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether both nodes are closer to each other after a replica moved from one to the other. */
+    private boolean relieves(int giver, int taker) {
+        int difference = replicas(giver) - replicas(taker);
+        return difference >= 2 || difference == 1 && nodes.replicas(giver) - nodes.replicas(taker) >= 2;
+    }
+
+    /** A partition that can move from one node to another; one that prefers the giver as leader if the taker has too few of these. */
+    private Optional<PartitionImage> movable(int giver, int taker) {
+        boolean leads = preferred(giver) - preferred(taker) >= 2;
+        Optional<PartitionImage> any = Optional.empty();
+        for (PartitionImage partition : topic.partitions()) {
+            List<Integer> target = targets.get(partition.index());
+            if (target.contains(giver)
+                    && !target.contains(taker)
+                    && isSettled(partition)
+                    && target.equals(partition.replicas())
+                    && nodes.fits(taker, nodes.bytes(topic, partition.index()))
+                    && keepsRacks(target, giver, taker)) {
+                if (leads == (target.getFirst() == giver)) {
+                    return Optional.of(partition);
+                }
+                any = Optional.of(partition);
+            }
+        }
+        return any;
+    }
+
+    private boolean keepsRacks(List<Integer> target, int giver, int taker) {
+        List<Integer> after = new ArrayList<>(target);
+        after.set(after.indexOf(giver), taker);
+        return nodes.racks(after).size() >= nodes.racks(target).size();
+    }
+
+    private void move(int partition, int place, int taker) {
+        int giver = targets.get(partition).set(place, taker);
+        count(partition, giver, taker);
+        if (place == 0) {
+            prefer(giver, taker);
+        }
+    }
+
+    private void remove(List<Integer> target, int node) {
+        int first = target.getFirst();
+        target.remove((Integer) node);
+        replicas.merge(node, -1, Integer::sum);
+        if (first == node) {
+            prefer(node, target.getFirst());
+        }
+    }
+
+    private void count(int partition, int from, int to) {
+        replicas.merge(from, -1, Integer::sum);
+        replicas.merge(to, 1, Integer::sum);
+        nodes.moved(topic, partition, from, to);
+    }
+
+    private void prefer(int before, int now) {
+        preferred.merge(before, -1, Integer::sum);
+        preferred.merge(now, 1, Integer::sum);
+    }
+
+    private int replicas(int node) {
+        return replicas.getOrDefault(node, 0);
+    }
+
+    private int preferred(int node) {
+        return preferred.getOrDefault(node, 0);
+    }
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The part of the controller that moves replicas, leaders and votes when nodes join or leave. Start reading at
+ * {@link io.tailrace.cluster.controller.scaling.ReplicaMoves}.
+ */
+@NullMarked
+package io.tailrace.cluster.controller.scaling;
+
+import org.jspecify.annotations.NullMarked;

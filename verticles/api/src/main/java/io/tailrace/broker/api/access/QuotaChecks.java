@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.access;
+
+import io.netty.util.NetUtil;
+import io.tailrace.cluster.access.AddressQuotas;
+import io.tailrace.cluster.access.QuotaEntity;
+import io.tailrace.cluster.access.QuotaRules;
+import io.tailrace.cluster.metadata.Outcome;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntryData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+
+/** Whom a quota can be for, which there are, and what they can be: as with Kafka. */
+final class QuotaChecks {
+
+    private static final Set<String> OF_CLIENTS = Set.of(
+            QuotaRules.PRODUCER_BYTE_RATE,
+            QuotaRules.CONSUMER_BYTE_RATE,
+            QuotaRules.REQUEST_PERCENTAGE,
+            QuotaRules.CONTROLLER_MUTATION_RATE);
+    private static final Set<String> OF_ADDRESSES = Set.of(AddressQuotas.CONNECTION_CREATION_RATE);
+
+    /** The greatest whole number of each quota that must be one. */
+    private static final Map<String, Double> WHOLE = Map.of(
+            QuotaRules.PRODUCER_BYTE_RATE, (double) Long.MAX_VALUE,
+            QuotaRules.CONSUMER_BYTE_RATE, (double) Long.MAX_VALUE,
+            AddressQuotas.CONNECTION_CREATION_RATE, (double) Integer.MAX_VALUE);
+
+    private static final Set<String> TYPES =
+            Set.of(ClientQuotaEntity.USER, ClientQuotaEntity.CLIENT_ID, ClientQuotaEntity.IP);
+
+    private QuotaChecks() {}
+
+    /** Whether the entry can be carried out. The name of a host is looked up, on a thread that may wait. */
+    static Future<Outcome> check(EntryData entry, Context context) {
+        Outcome outcome = entityDefect(entry).or(() -> valueDefect(entry)).orElse(Outcome.ok());
+        String host = names(entry).getOrDefault(ClientQuotaEntity.IP, QuotaEntity.EACH);
+        boolean known = host.equals(QuotaEntity.EACH) || NetUtil.createByteArrayFromIpAddressString(host) != null;
+        return !outcome.isOk() || known
+                ? Future.succeededFuture(outcome)
+                : context.executeBlocking(() -> InetAddress.getByName(host))
+                        .map(found -> Outcome.ok())
+                        .otherwise(
+                                unknown -> invalid(host + " is neither an IP address nor the name of a known host."));
+    }
+
+    private static Optional<Outcome> entityDefect(EntryData entry) {
+        Map<String, String> names = names(entry);
+        for (var part : entry.entity()) {
+            if (!TYPES.contains(part.entityType())) {
+                return Optional.of(invalid("There are no quotas for entities of the type " + part.entityType() + "."));
+            }
+            if (QuotaEntity.EACH.equals(part.entityName())) {
+                return Optional.of(invalid("The name of the " + part.entityType() + " is empty."));
+            }
+        }
+        if (names.size() != entry.entity().size() || names.isEmpty()) {
+            return Optional.of(invalid("A quota is for a user, a client-id, both together, or an ip."));
+        }
+        return names.containsKey(ClientQuotaEntity.IP) && names.size() > 1
+                ? Optional.of(invalid("A quota for an ip cannot be for a user or a client-id as well."))
+                : Optional.empty();
+    }
+
+    private static Optional<Outcome> valueDefect(EntryData entry) {
+        Set<String> known = names(entry).containsKey(ClientQuotaEntity.IP) ? OF_ADDRESSES : OF_CLIENTS;
+        for (OpData op : entry.ops()) {
+            if (op.remove()) {
+                continue;
+            }
+            if (!known.contains(op.key())) {
+                return Optional.of(invalid("There is no quota " + op.key() + " for this entity; there are "
+                        + String.join(", ", known.stream().sorted().toList()) + "."));
+            }
+            if (!(op.value() > 0)) {
+                return Optional.of(invalid("The quota " + op.key() + " must be greater than 0."));
+            }
+            Double highest = WHOLE.get(op.key());
+            if (highest != null && (op.value() != Math.rint(op.value()) || op.value() > highest)) {
+                return Optional.of(invalid(
+                        "The quota " + op.key() + " must be a whole number, at most " + highest.longValue() + "."));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** By type; {@link QuotaEntity#EACH} for the default. */
+    static Map<String, String> names(EntryData entry) {
+        Map<String, String> names = new HashMap<>();
+        entry.entity()
+                .forEach(
+                        it -> names.put(it.entityType(), it.entityName() == null ? QuotaEntity.EACH : it.entityName()));
+        return names;
+    }
+
+    private static Outcome invalid(String message) {
+        return Outcome.refused(Errors.INVALID_REQUEST, message);
+    }
+}

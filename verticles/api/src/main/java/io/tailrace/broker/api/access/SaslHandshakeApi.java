@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.access;
+
+import io.tailrace.broker.request.KafkaApi;
+import io.tailrace.broker.request.RequestContext;
+import io.vertx.core.Future;
+import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/**
+ * SaslHandshake, key 17, versions 0 and 1: chooses a mechanism. Told of here and answered by the listener, for it is about the connection ({@code ConnectionAuthenticator}).
+ *
+ * <p>After version 0 the tokens come as they are, not in SaslAuthenticate.
+ */
+public final class SaslHandshakeApi implements KafkaApi<SaslHandshakeRequestData> {
+
+    @Override
+    public ApiKeys key() {
+        return ApiKeys.SASL_HANDSHAKE;
+    }
+
+    @Override
+    public Future<? extends ApiMessage> handle(RequestContext context, SaslHandshakeRequestData request) {
+        return Future.failedFuture(new IllegalSaslStateException("nobody logs in here"));
+    }
+}

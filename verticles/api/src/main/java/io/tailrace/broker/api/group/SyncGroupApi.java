@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.group;
+
+import io.tailrace.broker.group.GroupCoordinators;
+import io.tailrace.broker.request.Authorizer;
+import io.tailrace.broker.request.KafkaApi;
+import io.tailrace.broker.request.RequestContext;
+import io.vertx.core.Future;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+
+/**
+ * SyncGroup, key 14, versions 0 to 5.
+ *
+ * <p>Answered when the leader's assignment is durable. Static members from version 3 on; from version 5 on the member says which protocol it
+ * means, and one that says none is INCONSISTENT_GROUP_PROTOCOL.
+ */
+public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) implements KafkaApi<SyncGroupRequestData> {
+
+    @Override
+    public ApiKeys key() {
+        return ApiKeys.SYNC_GROUP;
+    }
+
+    @Override
+    public Future<? extends ApiMessage> handle(RequestContext context, SyncGroupRequestData request) {
+        boolean namesProtocol = request.protocolType() != null && request.protocolName() != null;
+        Errors refusal = !authorizer.allows(context, AclOperation.READ, ResourceType.GROUP, request.groupId())
+                ? Errors.GROUP_AUTHORIZATION_FAILED
+                : context.apiVersion() >= 5 && !namesProtocol
+                        ? Errors.INCONSISTENT_GROUP_PROTOCOL
+                        : request.groupId().isEmpty() ? Errors.INVALID_GROUP_ID : Errors.NONE;
+        if (refusal != Errors.NONE) {
+            return Future.succeededFuture(refused(refusal));
+        }
+        return groups.ask(context, request.groupId(), request)
+                .map(reply -> reply.response(SyncGroupResponseData.class, SyncGroupApi::refusedBy));
+    }
+
+    /**
+     * The rebalance ended with the former coordinator, so members have to join again. Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here, and
+     * fail on it.
+     */
+    private static SyncGroupResponseData refusedBy(Errors coordinator) {
+        return refused(coordinator == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : coordinator);
+    }
+
+    private static SyncGroupResponseData refused(Errors error) {
+        return new SyncGroupResponseData().setErrorCode(error.code());
+    }
+}

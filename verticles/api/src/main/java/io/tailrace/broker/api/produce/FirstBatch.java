@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.produce;
+
+import io.tailrace.cluster.bus.BeginVerification;
+import io.tailrace.cluster.bus.PartitionKey;
+import java.nio.ByteBuffer;
+
+/** The little that a handler looks at in a batch, without trusting it: the partition log checks everything. */
+final class FirstBatch {
+
+    static final int ZSTD = 4;
+
+    private static final int LENGTH_AT = 8;
+    private static final int ATTRIBUTES_AT = 21;
+    private static final int CODEC_MASK = 7;
+    private static final int TRANSACTIONAL_MASK = 0x10;
+
+    private static final int PRODUCER_ID_AT = 43;
+    private static final int PRODUCER_EPOCH_AT = 51;
+    private static final int BASE_SEQUENCE_AT = 53;
+    private static final int RECORD_COUNT_AT = 57;
+
+    /** Base offset and the length itself are not counted in a batch's length. */
+    private static final int LENGTH_OVERHEAD = 12;
+
+    private FirstBatch() {}
+
+    /** The compression codec, or -1 if there is not even a header. */
+    static int codec(ByteBuffer batches) {
+        return batches.remaining() < ATTRIBUTES_AT + 2
+                ? -1
+                : batches.getShort(batches.position() + ATTRIBUTES_AT) & CODEC_MASK;
+    }
+
+    static boolean isTransactional(ByteBuffer batches) {
+        return batches.remaining() >= ATTRIBUTES_AT + 2
+                && (batches.getShort(batches.position() + ATTRIBUTES_AT) & TRANSACTIONAL_MASK) != 0;
+    }
+
+    /** Who sent it and with which sequence, as the producer says; nobody if it is part of no transaction. */
+    static BeginVerification.Part producer(PartitionKey partition, ByteBuffer batches) {
+        int at = batches.position();
+        return batches.remaining() < BASE_SEQUENCE_AT + Integer.BYTES || !isTransactional(batches)
+                ? new BeginVerification.Part(partition, -1, (short) -1, -1)
+                : new BeginVerification.Part(
+                        partition,
+                        batches.getLong(at + PRODUCER_ID_AT),
+                        batches.getShort(at + PRODUCER_EPOCH_AT),
+                        batches.getInt(at + BASE_SEQUENCE_AT));
+    }
+
+    /** As its header says; 0 if there is none. */
+    static int recordCount(ByteBuffer batches) {
+        return batches.remaining() < RECORD_COUNT_AT + Integer.BYTES
+                ? 0
+                : batches.getInt(batches.position() + RECORD_COUNT_AT);
+    }
+
+    /** The producer's id, or -1 if the batch is not idempotent. */
+    static long producerId(ByteBuffer batches) {
+        return batches.remaining() < BASE_SEQUENCE_AT + Integer.BYTES
+                ? -1
+                : batches.getLong(batches.position() + PRODUCER_ID_AT);
+    }
+
+    /** Only if there is a {@link #producerId}; so with the sequence. */
+    static short producerEpoch(ByteBuffer batches) {
+        return batches.getShort(batches.position() + PRODUCER_EPOCH_AT);
+    }
+
+    static int baseSequence(ByteBuffer batches) {
+        return batches.getInt(batches.position() + BASE_SEQUENCE_AT);
+    }
+
+    /** Whether there are more bytes than those of the first batch. */
+    static boolean isFollowed(ByteBuffer batches) {
+        return batches.remaining() > LENGTH_OVERHEAD
+                && batches.getInt(batches.position() + LENGTH_AT) + (long) LENGTH_OVERHEAD < batches.remaining();
+    }
+}

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.produce;
+
+import io.tailrace.broker.api.CurrentLeaders;
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.request.Authorizer;
+import io.tailrace.broker.request.KafkaApi;
+import io.tailrace.broker.request.RequestContext;
+import io.tailrace.broker.request.Responses;
+import io.tailrace.broker.transaction.TransactionCoordinators;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.TopicSettings;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.LeaderIdAndEpoch;
+import org.apache.kafka.common.message.ProduceResponseData.NodeEndpoint;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Produce, key 0, versions 3 to 13; versions 0 to 2 are advertised for old librdkafka and refused (KAFKA-18659).
+ *
+ * <p>Each partition succeeds or fails alone. Versions up to 12 name topics, 13 has topic ids (KIP-516). From 8 on the records at fault are
+ * told (KIP-467), from 10 on the current leader (KIP-951). acks=0 gets no response; if a partition is refused, the handler fails and the listener
+ * closes the connection, the one sign that makes such a client ask for metadata. Other values than 0, 1 and -1 are INVALID_REQUIRED_ACKS. zstd needs version 7 (KIP-110). Internal topics are written by coordinators only.
+ *
+ * <p>The bytes of the batches are not copied. They are read as a consumer would ({@link RecordCheck}), unless the topic has {@code records.check.enable=false};
+ * all else is checked by the partition log.
+ *
+ * <p>With a transactional id, the first batch of a transaction in a partition is taken when the coordinator knows that the partition belongs to it (KIP-890).
+ * From version 12 on this node tells it so. Before, the producer has to have done that: else TRANSACTION_ABORTABLE, before version 11 INVALID_TXN_STATE. A
+ * transactional batch without an id is refused as not authorised, as Kafka does.
+ */
+public final class ProduceApi implements KafkaApi<ProduceRequestData> {
+
+    private static final Set<String> WRITTEN_BY_COORDINATORS = Set.of(
+            Topic.GROUP_METADATA_TOPIC_NAME, Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME);
+
+    private static final int FIRST_WITH_ZSTD = 7;
+    private static final int FIRST_WITH_CURRENT_LEADER = 10;
+    private static final int FIRST_WITH_ABORTABLE = 11;
+    private static final int FIRST_THAT_ADDS_PARTITIONS = 12;
+    private static final int FIRST_WITH_TOPIC_IDS = 13;
+
+    /** A few MB. */
+    private static final int MOST_JOINED = 50_000;
+
+    private final Bus bus;
+    private final TransactionCoordinators transactions;
+    private final MetadataView metadata;
+    private final Authorizer authorizer;
+
+    /** Some batches take longer to read than others, some have to be asked about, and a producer's are taken in their order only. */
+    private final InTurn inTurn = new InTurn();
+
+    private final RecordCheck check = new RecordCheck();
+    private final RefusedOnTheWay refused = new RefusedOnTheWay();
+    private final JoinedPartitions joined = new JoinedPartitions(MOST_JOINED);
+
+    public ProduceApi(Bus bus, TransactionCoordinators transactions, MetadataView metadata, Authorizer authorizer) {
+        this.bus = bus;
+        this.transactions = transactions;
+        this.metadata = metadata;
+        this.authorizer = authorizer;
+    }
+
+    @Override
+    public ApiKeys key() {
+        return ApiKeys.PRODUCE;
+    }
+
+    @Override
+    public Future<? extends ApiMessage> handle(RequestContext context, ProduceRequestData request) {
+        ProduceSplit split = new ProduceSplit(bus, context.apiVersion() >= FIRST_WITH_TOPIC_IDS, refused);
+        ProduceResponseData response = split(context, request, split);
+        boolean silent = request.acks() == 0;
+        long deadlineMs = context.receivedMs() + Math.max(0, request.timeoutMs());
+        Future<Void> read = split.read(check);
+        Future<?> sent = inTurn.run(
+                        context.connectionId(),
+                        () -> request.transactionalId() == null
+                                ? read
+                                : read.compose(done -> verify(context, request.transactionalId(), split)))
+                .compose(checked -> split.send(bus, request.acks(), deadlineMs));
+        return sent.compose(answered -> {
+            if (silent) {
+                return split.hasFailed() ? Future.failedFuture(split.failure()) : Responses.silence();
+            }
+            if (context.apiVersion() >= FIRST_WITH_CURRENT_LEADER && split.hasFailed()) {
+                nameLeaders(context, response);
+            }
+            return Future.succeededFuture(response);
+        });
+    }
+
+    private Future<Void> verify(RequestContext context, String transactionalId, ProduceSplit split) {
+        short version = context.apiVersion();
+        return (version >= FIRST_THAT_ADDS_PARTITIONS
+                        ? split.join(joined, (producerId, epoch, partitions) -> transactions
+                                .add(transactionalId, producerId, epoch, partitions)
+                                .map(error -> unconfirmed(version, error)))
+                        : split.verify(bus, (producerId, epoch, partitions) -> transactions
+                                .verify(transactionalId, producerId, epoch, partitions)
+                                .map(error -> unconfirmed(version, error))))
+                .mapEmpty();
+    }
+
+    /** As Kafka's leaders tell it: what will pass is NOT_ENOUGH_REPLICAS, on which every client asks again. */
+    private static Errors unconfirmed(short version, Errors error) {
+        return switch (error) {
+            case CONCURRENT_TRANSACTIONS ->
+                version >= FIRST_THAT_ADDS_PARTITIONS ? Errors.CONCURRENT_TRANSACTIONS : Errors.NOT_ENOUGH_REPLICAS;
+            case INVALID_TXN_STATE ->
+                version >= FIRST_WITH_ABORTABLE ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_TXN_STATE;
+            case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
+            case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS, NETWORK_EXCEPTION ->
+                Errors.NOT_ENOUGH_REPLICAS;
+            default -> error;
+        };
+    }
+
+    /** Builds the response with an entry for each partition, in order, and gives those that pass to their shard. */
+    private ProduceResponseData split(RequestContext context, ProduceRequestData request, ProduceSplit split) {
+        ClusterImage image = metadata.image();
+        Errors whole = requestError(context, request);
+        ProduceResponseData response = new ProduceResponseData();
+        for (TopicProduceData topic : request.topicData()) {
+            TopicImage known = context.apiVersion() >= FIRST_WITH_TOPIC_IDS
+                    ? image.topic(topic.topicId()).orElse(null)
+                    : image.topics().get(topic.name());
+            Errors error = whole == Errors.NONE ? topicError(context, topic, known) : whole;
+            List<PartitionProduceResponse> partitions =
+                    new ArrayList<>(topic.partitionData().size());
+            for (PartitionProduceData partition : topic.partitionData()) {
+                PartitionProduceResponse answer = new PartitionProduceResponse().setIndex(partition.index());
+                partitions.add(answer);
+                check(context, known, error, partition, answer, split);
+                if (known == null && partition.records() instanceof MemoryRecords records) {
+                    refused.add(
+                            split.isByTopicId() ? topic.topicId() : topic.name(), partition.index(), records.buffer());
+                }
+            }
+            response.responses()
+                    .add(new TopicProduceResponse()
+                            .setName(known == null ? topic.name() : known.name())
+                            .setTopicId(known == null ? topic.topicId() : known.id())
+                            .setPartitionResponses(partitions));
+        }
+        return response;
+    }
+
+    private void check(
+            RequestContext context,
+            @Nullable TopicImage topic,
+            Errors topicError,
+            PartitionProduceData partition,
+            PartitionProduceResponse answer,
+            ProduceSplit split) {
+        if (topic == null || topicError != Errors.NONE) {
+            split.refuse(answer, topicError);
+        } else if (partition.index() < 0
+                || partition.index() >= topic.partitions().size()) {
+            split.refuse(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        } else if (!(partition.records() instanceof MemoryRecords records) || records.sizeInBytes() == 0) {
+            split.refuse(answer, Errors.INVALID_RECORD);
+        } else {
+            ByteBuffer batches = records.buffer();
+            Errors error = batchError(context.apiVersion(), batches);
+            if (error == Errors.NONE) {
+                PartitionKey key = PartitionKey.of(topic, partition.index());
+                split.add(key, batches, answer);
+                if ("false".equalsIgnoreCase(topic.configs().get(TopicSettings.RECORDS_CHECK))) {
+                    split.trust(key);
+                }
+            } else {
+                split.refuse(answer, error);
+            }
+        }
+    }
+
+    /** What is wrong with all of the request. A transactional batch without an id would open a transaction that nobody could end. */
+    private Errors requestError(RequestContext context, ProduceRequestData request) {
+        String id = request.transactionalId();
+        boolean allowed = id == null
+                ? !isTransactional(request)
+                : authorizer.allows(context, AclOperation.WRITE, ResourceType.TRANSACTIONAL_ID, id);
+        return allowed ? acksError(request) : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+
+    private static boolean isTransactional(ProduceRequestData request) {
+        for (TopicProduceData topic : request.topicData()) {
+            for (PartitionProduceData partition : topic.partitionData()) {
+                if (partition.records() instanceof MemoryRecords records
+                        && FirstBatch.isTransactional(records.buffer())) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private static Errors acksError(ProduceRequestData request) {
+        return request.acks() < -1 || request.acks() > 1 ? Errors.INVALID_REQUIRED_ACKS : Errors.NONE;
+    }
+
+    private Errors topicError(RequestContext context, TopicProduceData topic, @Nullable TopicImage known) {
+        boolean byId = context.apiVersion() >= FIRST_WITH_TOPIC_IDS;
+        if (known == null && byId) {
+            return Errors.UNKNOWN_TOPIC_ID;
+        }
+        String name = known == null ? topic.name() : known.name();
+        if (!authorizer.allows(context, AclOperation.WRITE, ResourceType.TOPIC, name)) {
+            return Errors.TOPIC_AUTHORIZATION_FAILED;
+        }
+        if (known == null) {
+            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        return WRITTEN_BY_COORDINATORS.contains(name) ? Errors.INVALID_TOPIC_EXCEPTION : Errors.NONE;
+    }
+
+    /** What can be seen from outside: a producer sends one batch for a partition, and no zstd to those who may not know it. */
+    private static Errors batchError(short version, ByteBuffer batches) {
+        int codec = FirstBatch.codec(batches);
+        if (FirstBatch.isFollowed(batches)) {
+            return Errors.INVALID_RECORD;
+        }
+        return version < FIRST_WITH_ZSTD && codec == FirstBatch.ZSTD
+                ? Errors.UNSUPPORTED_COMPRESSION_TYPE
+                : Errors.NONE;
+    }
+
+    private void nameLeaders(RequestContext context, ProduceResponseData response) {
+        CurrentLeaders leaders = new CurrentLeaders(metadata.image(), context);
+        for (TopicProduceResponse topic : response.responses()) {
+            for (PartitionProduceResponse partition : topic.partitionResponses()) {
+                if (partition.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+                    leaders.of(topic.name(), partition.index())
+                            .ifPresent(at -> partition.setCurrentLeader(new LeaderIdAndEpoch()
+                                    .setLeaderId(at.leader())
+                                    .setLeaderEpoch(at.leaderEpoch())));
+                }
+            }
+        }
+        leaders.forEachEndpoint(node -> response.nodeEndpoints()
+                .add(new NodeEndpoint()
+                        .setNodeId(node.nodeId())
+                        .setHost(node.host())
+                        .setPort(node.port())
+                        .setRack(node.rack().orElse(null))));
+    }
+}

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.produce;
+
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.bus.ShardSplit;
+import io.tailrace.broker.bus.ShardSplit.Shard;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.BeginVerification;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.log.append.RecordReader;
+import io.tailrace.log.producer.TransactionTerms;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The parts of one produce request by shard, each with the answer that its result goes into. */
+final class ProduceSplit {
+
+    /** Makes sure with the coordinator that partitions belong to the ongoing transaction of a producer. */
+    interface Coordinator {
+        Future<Errors> confirm(long producerId, short producerEpoch, Set<TopicPartition> partitions);
+    }
+
+    /** For one message: a shard loads the logs of all its parts, and can let go of others before the next one. */
+    private static final int MOST_PARTS = 2_000;
+
+    private final ShardSplit<Append.Part, PartitionProduceResponse> split;
+    private final boolean byTopicId;
+    private final RefusedOnTheWay refused;
+    private final Set<PartitionKey> trusted = new HashSet<>(0);
+    private Errors firstError = Errors.NONE;
+
+    ProduceSplit(Bus bus, boolean byTopicId, RefusedOnTheWay refused) {
+        this.split = new ShardSplit<>(bus, MOST_PARTS);
+        this.refused = refused;
+        this.byTopicId = byTopicId;
+    }
+
+    /** Whether the request names topics by their ids. */
+    boolean isByTopicId() {
+        return byTopicId;
+    }
+
+    /** Whether any partition was refused. */
+    boolean hasFailed() {
+        return firstError != Errors.NONE;
+    }
+
+    /** Why the first partition that was refused was refused. */
+    ApiException failure() {
+        return firstError.exception();
+    }
+
+    private void note(Errors error) {
+        if (firstError == Errors.NONE) {
+            firstError = error;
+        }
+    }
+
+    void refuse(PartitionProduceResponse answer, Errors error) {
+        note(error);
+        answer.setErrorCode(error.code()).setBaseOffset(-1);
+    }
+
+    void add(PartitionKey partition, ByteBuffer batches, PartitionProduceResponse answer) {
+        boolean overtakes = refused.precede(byTopicId, partition, batches);
+        split.add(partition, new Append.Part(partition, -1, batches, TransactionTerms.NONE, overtakes, null), answer);
+    }
+
+    /** Batches for this partition are taken unread, as its topic says. */
+    void trust(PartitionKey partition) {
+        trusted.add(partition);
+    }
+
+    /** Has the batches read; those that no consumer could read are refused, and not sent any more. */
+    Future<Void> read(RecordCheck check) {
+        double weight = 0;
+        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
+            for (Append.Part part : shard.parts()) {
+                weight += trusted.contains(part.partition()) ? 0 : RecordCheck.weight(part.records());
+            }
+        }
+        if (weight <= 1 && read(check, RecordCheck.LIGHT_BYTES)) {
+            return Future.succeededFuture();
+        }
+        return Vertx.currentContext()
+                .executeBlocking(() -> read(check, RecordCheck.MOST_BYTES), false)
+                .mapEmpty();
+    }
+
+    /** @return false if there is more to read than that */
+    private boolean read(RecordCheck check, long mostBytes) {
+        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
+            for (int i = shard.parts().size() - 1; i >= 0; i--) {
+                Append.Part part = shard.parts().get(i);
+                RecordReader.Outcome outcome = trusted.contains(part.partition()) || part.facts() != null
+                        ? null
+                        : check.read(part.records(), mostBytes);
+                switch (outcome) {
+                    case null -> {}
+                    case RecordReader.Outcome.Readable readable -> shard.parts().set(i, part.read(readable.facts()));
+                    case RecordReader.Outcome.Unreadable unreadable -> refuseUnread(shard, i, unreadable.reason());
+                    case RecordReader.Outcome.TooLong tooLong -> {
+                        if (mostBytes < RecordCheck.MOST_BYTES) {
+                            return false;
+                        }
+                        refuseUnread(shard, i, "the batch decompresses to more than " + mostBytes + " bytes");
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    private void refuseUnread(Shard<Append.Part, PartitionProduceResponse> shard, int index, String reason) {
+        PartitionProduceResponse answer = shard.answers().remove(index);
+        refuse(shard.parts().remove(index), answer, Errors.INVALID_RECORD);
+        answer.setErrorMessage(reason);
+    }
+
+    /**
+     * Has the partitions join the transaction that the batches are of, which has an epoch of its own. Batches whose partition is not let in are refused, and not sent
+     * any more.
+     */
+    Future<?> join(JoinedPartitions joined, Coordinator coordinator) {
+        BeginVerification.Part producer = null;
+        Set<PartitionKey> missing = new HashSet<>();
+        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
+            for (int i = shard.parts().size() - 1; i >= 0; i--) {
+                Append.Part part = shard.parts().get(i);
+                BeginVerification.Part from = FirstBatch.producer(part.partition(), part.records());
+                if (from.producerId() < 0) {
+                    continue;
+                }
+                producer = producer == null ? from : producer;
+                if (from.producerId() != producer.producerId() || from.producerEpoch() != producer.producerEpoch()) {
+                    refuse(shard.parts().remove(i), shard.answers().remove(i), Errors.INVALID_PRODUCER_ID_MAPPING);
+                    continue;
+                }
+                shard.parts().set(i, part.with(TransactionTerms.joinedWithOwnEpoch()));
+                if (!joined.contains(from.producerId(), from.producerEpoch(), part.partition())) {
+                    missing.add(part.partition());
+                }
+            }
+        }
+        return producer == null || missing.isEmpty()
+                ? Future.succeededFuture()
+                : join(producer, missing, joined, coordinator);
+    }
+
+    private Future<?> join(
+            BeginVerification.Part producer,
+            Set<PartitionKey> missing,
+            JoinedPartitions joined,
+            Coordinator coordinator) {
+        Set<TopicPartition> names = new HashSet<>();
+        missing.forEach(partition -> names.add(partition.topicPartition()));
+        return coordinator
+                .confirm(producer.producerId(), producer.producerEpoch(), names)
+                .map(error -> {
+                    if (error == Errors.NONE) {
+                        joined.add(producer.producerId(), producer.producerEpoch(), missing);
+                    } else {
+                        split.shards().forEach(shard -> refuse(shard, missing, error));
+                    }
+                    return error;
+                });
+    }
+
+    private void refuse(
+            Shard<Append.Part, PartitionProduceResponse> shard, Set<PartitionKey> partitions, Errors error) {
+        for (int i = shard.parts().size() - 1; i >= 0; i--) {
+            if (partitions.contains(shard.parts().get(i).partition())) {
+                refuse(shard.parts().remove(i), shard.answers().remove(i), error);
+            }
+        }
+    }
+
+    /**
+     * Has batches that would be the first of a transaction in their partition verified (KIP-890), where transactions share the producer's epoch. Those whose
+     * transaction is not ongoing are refused, and not sent any more. One round trip to the shard where the transaction is known already.
+     */
+    Future<?> verify(Bus bus, Coordinator coordinator) {
+        return split.askEach(shard -> {
+            List<BeginVerification.Part> producers = shard.parts().stream()
+                    .map(part -> FirstBatch.producer(part.partition(), part.records()))
+                    .toList();
+            return bus.ask(shard.number(), new BeginVerification(producers))
+                    .compose(reply -> verify(shard, producers, reply.starts(), coordinator))
+                    .otherwise(lost -> {
+                        fill(shard, BusException.errorOf(lost));
+                        shard.parts().clear();
+                        return false;
+                    });
+        });
+    }
+
+    private Future<Boolean> verify(
+            Shard<Append.Part, PartitionProduceResponse> shard,
+            List<BeginVerification.Part> producers,
+            List<BeginVerification.Start> starts,
+            Coordinator coordinator) {
+        Set<TopicPartition> first = new HashSet<>();
+        BeginVerification.Part producer = producers.get(0);
+        for (int i = 0; i < starts.size(); i++) {
+            if (starts.get(i).guard() != 0) {
+                producer = producers.get(i); // a request is of one producer
+                first.add(producer.partition().topicPartition());
+            }
+        }
+        Future<Errors> confirmed = first.isEmpty()
+                ? Future.succeededFuture(Errors.NONE)
+                : coordinator.confirm(producer.producerId(), producer.producerEpoch(), first);
+        return confirmed.map(error -> take(shard, starts, error));
+    }
+
+    /** @param unconfirmed why the coordinator does not confirm the parts with a guard; NONE if it does */
+    private boolean take(
+            Shard<Append.Part, PartitionProduceResponse> shard,
+            List<BeginVerification.Start> starts,
+            Errors unconfirmed) {
+        boolean all = true;
+        for (int i = starts.size() - 1; i >= 0; i--) {
+            BeginVerification.Start start = starts.get(i);
+            Errors refusal = start.guard() == 0 ? start.refusal() : unconfirmed;
+            if (refusal != Errors.NONE) {
+                refuse(shard.parts().remove(i), shard.answers().remove(i), told(refusal));
+                all = false;
+            } else if (start.guard() != 0) {
+                TransactionTerms terms = TransactionTerms.verified(start.guard());
+                shard.parts().set(i, shard.parts().get(i).with(terms));
+            }
+        }
+        return all;
+    }
+
+    /** Done when every shard has answered; the answers are filled in then. */
+    Future<?> send(Bus bus, short acks, long deadlineMs) {
+        return split.askEach(shard -> shard.parts().isEmpty()
+                ? Future.succeededFuture()
+                : bus.ask(shard.number(), new Append(Append.Origin.CLIENT, acks, deadlineMs, shard.parts()))
+                        .map(reply -> {
+                            shard.fill(reply.results(), this::fill);
+                            return true;
+                        })
+                        .otherwise(lost -> fill(shard, BusException.errorOf(lost))));
+    }
+
+    private void fill(PartitionProduceResponse answer, Append.Result result) {
+        note(result.error());
+        boolean isForgotten = result.error() == Errors.NONE && result.baseOffset() < 0;
+        // Clients take this code for success without an offset.
+        answer.setErrorCode((isForgotten ? Errors.DUPLICATE_SEQUENCE_NUMBER : told(result.error())).code())
+                .setBaseOffset(result.baseOffset())
+                .setLogAppendTimeMs(result.logAppendTimeMs())
+                .setLogStartOffset(result.logStartOffset())
+                .setErrorMessage(result.message());
+        for (Append.RecordError record : result.recordErrors()) {
+            answer.recordErrors()
+                    .add(new BatchIndexAndErrorMessage()
+                            .setBatchIndex(record.index())
+                            .setBatchIndexErrorMessage(record.message()));
+        }
+    }
+
+    /** A topic that was deleted on the way is unknown under the name that the request gave it. */
+    private Errors told(Errors error) {
+        return error == Errors.UNKNOWN_TOPIC_ID && !byTopicId ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error;
+    }
+
+    private boolean fill(Shard<Append.Part, PartitionProduceResponse> shard, Errors error) {
+        for (int i = 0; i < shard.parts().size(); i++) {
+            refuse(shard.parts().get(i), shard.answers().get(i), error);
+        }
+        return false;
+    }
+
+    private void refuse(Append.Part part, PartitionProduceResponse answer, Errors error) {
+        PartitionKey partition = part.partition();
+        refused.add(byTopicId ? partition.topicId() : partition.topic(), partition.partition(), part.records());
+        refuse(answer, error);
+    }
+}

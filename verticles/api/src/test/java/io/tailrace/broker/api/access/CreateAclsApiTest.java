@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.api.Asking;
+import io.tailrace.broker.api.ControllerAtHand;
+import io.tailrace.broker.request.Authorizer;
+import java.util.List;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+
+final class CreateAclsApiTest {
+
+    /** Kinds that only filters have are no failure of the broker, and cost the rule that has them alone. */
+    @Test
+    void refusesARuleForAnythingAndTakesTheOthers() {
+        ControllerAtHand controller = new ControllerAtHand();
+        CreateAclsRequestData request = new CreateAclsRequestData()
+                .setCreations(List.of(
+                        rule(PatternType.ANY, AclOperation.READ),
+                        rule(PatternType.MATCH, AclOperation.READ),
+                        rule(PatternType.LITERAL, AclOperation.ANY),
+                        rule(PatternType.LITERAL, AclOperation.READ).setHost("10.1.0.0/99"),
+                        rule(PatternType.LITERAL, AclOperation.READ).setHost("10.1.0.0/16"),
+                        rule(PatternType.LITERAL, AclOperation.READ)));
+
+        CreateAclsResponseData answer =
+                Asking.ask(new CreateAclsApi(controller, Authorizer.allowAll(), true), 3, request);
+        assertThat(answer.results())
+                .extracting(result -> Errors.forCode(result.errorCode()))
+                .containsExactly(
+                        Errors.INVALID_REQUEST,
+                        Errors.INVALID_REQUEST,
+                        Errors.INVALID_REQUEST,
+                        Errors.INVALID_REQUEST,
+                        Errors.NONE,
+                        Errors.NONE);
+    }
+
+    private static AclCreation rule(PatternType pattern, AclOperation operation) {
+        return new AclCreation()
+                .setResourceType(ResourceType.TOPIC.code())
+                .setResourcePatternType(pattern.code())
+                .setResourceName("orders")
+                .setPrincipal("User:alice")
+                .setHost("*")
+                .setOperation(operation.code())
+                .setPermissionType(AclPermissionType.ALLOW.code());
+    }
+}
