@@ -23,6 +23,7 @@
     <module>protocol</module>
     <module>log-store</module>
     <module>cluster</module>
+    <module>schemas</module>
     <module>verticles/listener</module>
     <module>verticles/controller</module>
     <module>verticles/partitions</module>
@@ -65,6 +66,13 @@
     <jspecify.version>1.0.0</jspecify.version>
     <re2j.version>1.8</re2j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <avro.version>1.12.2</avro.version>
+    <protobuf.version>4.36.2</protobuf.version>
+    <wire.version>7.2.2</wire.version>
+    <kotlin.version>2.1.21</kotlin.version>
+    <json.schema.validator.version>2.0.8</json.schema.validator.version>
+    <!-- That of Vert.x -->
+    <jackson.version>2.21.8</jackson.version>
     <!-- What applications have that use an adapter of the client -->
     <smallrye.messaging.version>4.33.0</smallrye.messaging.version>
     <cdi.version>4.1.0</cdi.version>
@@ -125,6 +133,7 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-protocol</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-log-store</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId><version>${project.version}</version></dependency>

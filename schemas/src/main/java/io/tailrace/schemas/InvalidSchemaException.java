@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+/** A text is not a valid schema. The message names the place. */
+public final class InvalidSchemaException extends IllegalArgumentException {
+
+    public InvalidSchemaException(String message) {
+        super(message);
+    }
+
+    public InvalidSchemaException(String message, Throwable cause) {
+        super(message, cause);
+    }
+}

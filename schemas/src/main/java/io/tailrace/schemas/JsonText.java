@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** Reads JSON without losing digits, and converts its values to what a field of a schema needs. */
+final class JsonText {
+
+    /** Levels of nesting in a record. */
+    static final int MAX_DEPTH = 100;
+
+    /** Digits of a decimal. Converting longer ones takes quadratic time. */
+    static final int MAX_DIGITS = 1000;
+
+    private static final int MAX_SCHEMA_DEPTH = 300;
+    private static final int MAX_QUOTED = 60;
+
+    private static final ObjectMapper DATA = mapper(MAX_DEPTH);
+    private static final ObjectMapper SCHEMAS = mapper(MAX_SCHEMA_DEPTH);
+
+    private JsonText() {}
+
+    private static ObjectMapper mapper(int maxDepth) {
+        StreamReadConstraints limits =
+                StreamReadConstraints.builder().maxNestingDepth(maxDepth).build();
+        return JsonMapper.builder(
+                        JsonFactory.builder().streamReadConstraints(limits).build())
+                .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                .build();
+    }
+
+    static JsonNode readData(String json) {
+        return read(DATA, json, InvalidDataException::new);
+    }
+
+    static JsonNode readSchema(String json) {
+        return read(SCHEMAS, json, InvalidSchemaException::new);
+    }
+
+    private static JsonNode read(ObjectMapper mapper, String json, Function<String, RuntimeException> failure) {
+        try {
+            JsonNode tree = mapper.readTree(json);
+            if (tree.isMissingNode()) {
+                throw failure.apply("invalid JSON: the text is empty");
+            }
+            return tree;
+        } catch (JsonProcessingException e) {
+            throw failure.apply(describe(e));
+        } catch (NumberFormatException e) {
+            throw failure.apply("invalid JSON: a number is out of range");
+        }
+    }
+
+    static String describe(JsonProcessingException e) {
+        JsonLocation at = e.getLocation();
+        String place = at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
+        // Jackson appends hints about its own settings.
+        String reason = e.getOriginalMessage().split(" \\((start marker|bound as|for )|, from `|: enable `", 2)[0];
+        return "invalid JSON" + place + ": " + reason;
+    }
+
+    /** A copy with the keys of all objects in alphabetical order. */
+    static JsonNode sorted(JsonNode node) {
+        if (node.isArray()) {
+            ArrayNode copy = JsonNodeFactory.instance.arrayNode();
+            node.forEach(item -> copy.add(sorted(item)));
+            return copy;
+        }
+        if (node.isObject()) {
+            Map<String, JsonNode> fields = new TreeMap<>();
+            node.properties().forEach(field -> fields.put(field.getKey(), sorted(field.getValue())));
+            return JsonNodeFactory.instance.objectNode().setAll(fields);
+        }
+        return node;
+    }
+
+    /** Accepts a string too, because JavaScript cannot hold all digits in a number. */
+    static BigDecimal decimal(JsonNode value, String expected) {
+        try {
+            if (value.isNumber() || (value.isTextual() && value.textValue().length() <= MAX_DIGITS + 2)) {
+                BigDecimal number = value.isNumber() ? value.decimalValue() : new BigDecimal(value.textValue());
+                if (Math.abs((long) number.scale()) <= MAX_DIGITS) {
+                    return number;
+                }
+            }
+            throw mismatch(expected, value);
+        } catch (NumberFormatException e) {
+            throw mismatch(expected, value);
+        }
+    }
+
+    /** An integer of the given width. The result has the same low bits if it is unsigned. */
+    static long integer(JsonNode value, int bits, boolean signed) {
+        if (signed && value.isInt()) {
+            return value.intValue();
+        }
+        String expected = (signed ? "an integer of " : "an unsigned integer of ") + bits + " bits";
+        try {
+            BigInteger number = decimal(value, expected).toBigIntegerExact();
+            if (signed ? number.bitLength() < bits : number.signum() >= 0 && number.bitLength() <= bits) {
+                return number.longValue();
+            }
+            throw mismatch(expected, value);
+        } catch (ArithmeticException e) {
+            throw mismatch(expected, value);
+        }
+    }
+
+    static double floating(JsonNode value, boolean single) {
+        if (value.isTextual() && List.of("NaN", "Infinity", "-Infinity").contains(value.textValue())) {
+            return Double.parseDouble(value.textValue());
+        }
+        BigDecimal exact = decimal(value, "a number");
+        double number = single ? exact.floatValue() : exact.doubleValue();
+        if (Double.isInfinite(number)) {
+            throw mismatch("a number within the range of " + (single ? "float" : "double"), value);
+        }
+        return number;
+    }
+
+    static boolean bool(JsonNode value) {
+        return expect(value.isBoolean(), "true or false", value).booleanValue();
+    }
+
+    static String string(JsonNode value) {
+        return expect(value.isTextual(), "a string", value).textValue();
+    }
+
+    static byte[] bytes(JsonNode value) {
+        String text = expect(value.isTextual(), "a base64 string", value).textValue();
+        try {
+            return Base64.getDecoder().decode(text.replace('-', '+').replace('_', '/'));
+        } catch (IllegalArgumentException e) {
+            throw mismatch("a base64 string", value);
+        }
+    }
+
+    static JsonNode expect(boolean matches, String expected, JsonNode value) {
+        if (!matches) {
+            throw mismatch(expected, value);
+        }
+        return value;
+    }
+
+    static InvalidDataException mismatch(String expected, JsonNode value) {
+        String found = value.isObject() ? "an object" : value.isArray() ? "an array" : shortened(value.toString());
+        return new InvalidDataException("expected " + expected + ", found " + found);
+    }
+
+    static String shortened(String text) {
+        return text.length() <= MAX_QUOTED ? text : text.substring(0, MAX_QUOTED) + "...";
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A schema with its references resolved. Any thread may use it.
+ *
+ * <p>A message index selects one message of a Protobuf file; an empty index selects the first. Avro and JSON Schema ignore it.
+ */
+public interface ParsedSchema {
+
+    /** The default limit for the JSON of one record, in characters. */
+    int MAX_JSON_LENGTH = 8 << 20;
+
+    SchemaType type();
+
+    /** The schema, parsed and printed. Schemas with equal texts and references are the same schema. */
+    String text();
+
+    /** Like {@link #text}, but independent of orders and spellings that have no meaning. */
+    String normalizedText();
+
+    /** Like {@link #normalizedText}, but Avro's referenced types are defined in place, as Java's serializers send them. */
+    default String inlinedText() {
+        return normalizedText();
+    }
+
+    /** The text for {@code format=serialized}: a base64 {@code FileDescriptorProto} for Protobuf, otherwise {@link #text}. */
+    default String serializedText() {
+        return text();
+    }
+
+    /**
+     * The full name of the Avro type or Protobuf message, or the title of a JSON Schema.
+     *
+     * @return null if the schema has no name
+     * @throws InvalidDataException if the index selects no message
+     */
+    @Nullable
+    String recordName(List<Integer> messageIndex);
+
+    /**
+     * The index of a Protobuf message, by its full or short name. Empty for the other types.
+     *
+     * @throws InvalidDataException if the file has no such message
+     */
+    default List<Integer> messageIndex(String recordName) {
+        return List.of();
+    }
+
+    /**
+     * The reasons why this schema cannot read all data of {@code writer}. A comparison that exceeds its work limit reports that as a reason.
+     *
+     * @param lenient whether JSON properties may be added and removed, whatever {@code additionalProperties} says
+     * @return an empty list if the schemas are compatible
+     */
+    List<String> problemsReading(ParsedSchema writer, boolean lenient);
+
+    /**
+     * Decodes a payload without its frame. The buffer's position does not change.
+     *
+     * @param maxLength the limit for the result, in characters
+     * @throws InvalidDataException if the payload is malformed or exceeds a limit
+     */
+    String toJson(ByteBuffer payload, List<Integer> messageIndex, int maxLength);
+
+    default String toJson(ByteBuffer payload, List<Integer> messageIndex) {
+        return toJson(payload, messageIndex, MAX_JSON_LENGTH);
+    }
+
+    /**
+     * Encodes a payload, without a frame.
+     *
+     * @throws InvalidDataException if the JSON does not match the schema
+     */
+    byte[] fromJson(String json, List<Integer> messageIndex);
+}
