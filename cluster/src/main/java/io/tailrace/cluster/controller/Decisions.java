@@ -169,6 +169,11 @@ final class Decisions {
             case DeleteAcls it -> AccessChanges.delete(it, draft);
             case AlterCredentials it -> AccessChanges.alter(it, draft);
             case AlterQuotas it -> AccessChanges.alter(it, draft);
+            case ControllerRequest.RaiseEpochs it -> EpochJumps.decide(it, draft);
+            case ControllerRequest.ChangeMirror it -> {
+                replicas.placing(draft.image());
+                yield MirrorChanges.decide(it.change(), creation, new TopicIds(seed), draft);
+            }
         };
     }
 
@@ -285,6 +290,8 @@ final class Decisions {
             case DeleteAcls it -> false;
             case AlterCredentials it -> false;
             case AlterQuotas it -> false;
+            case ControllerRequest.RaiseEpochs it -> false;
+            case ControllerRequest.ChangeMirror it -> false;
         };
     }
 }

@@ -265,6 +265,20 @@ public sealed interface ControllerRequest {
     /** @param brokerEpoch of the node as the leader knows it from its fetches; -1 if it does not, then it is not compared */
     record IsrMember(int nodeId, long brokerEpoch) {}
 
+    /**
+     * Makes leader epochs and producer ids jump above those of another cluster. Answered by {@link ControllerReply.Done}; changes nothing that is high
+     * enough already.
+     *
+     * @param producerId no node hands out this id or a lower one afterwards ({@link ProducerIdRanges}); -1 leaves the ids alone
+     */
+    record RaiseEpochs(List<EpochFloor> partitions, long producerId) implements ControllerRequest {}
+
+    /** @param epoch the partition's leader epoch is to be higher */
+    record EpochFloor(Uuid topicId, int partition, int epoch) {}
+
+    /** Answered by {@link ControllerReply.Done}. */
+    record ChangeMirror(MirrorChange change) implements ControllerRequest {}
+
     /** Answered by {@link ControllerReply.Done}; those that are there already are none the worse for it. */
     record CreateAcls(List<Acl> acls) implements ControllerRequest {
         public CreateAcls {

@@ -6,6 +6,7 @@ import io.tailrace.broker.request.BrokerFeatures.Range;
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MirrorState;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -37,11 +38,11 @@ public final class NodeFeatures {
 
     /** @param stores whether this node keeps partitions; the levels that it registers with say so if not */
     public static Map<String, FeatureLevels> levels(boolean stores) {
-        if (stores) {
-            return LEVELS;
-        }
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
-        all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
+        all.put(MirrorState.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
+        if (!stores) {
+            all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
+        }
         return all;
     }
 

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -47,7 +48,7 @@ public final class ProducerIds {
         Promise<Long> promise = Promise.promise();
         boolean ask;
         synchronized (this) {
-            if (next < endExclusive) {
+            if (next < endExclusive && !ProducerIdRanges.isLeftBehind(next, metadata.image())) {
                 return Future.succeededFuture(next++);
             }
             waiting.add(promise);

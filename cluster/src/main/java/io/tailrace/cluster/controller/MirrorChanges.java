@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.controller;
+
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.MirrorChange;
+import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Decides ChangeMirror. */
+final class MirrorChanges {
+    /** A client may have seen elections at the source that the mirror has missed. It ignores metadata with a lower epoch. */
+    private static final int EPOCHS_TO_SPARE = 1_000;
+
+    private MirrorChanges() {}
+
+    static ControllerReply decide(MirrorChange change, TopicCreation creation, TopicIds ids, Draft draft) {
+        return new ControllerReply.Done(
+                switch (change) {
+                    case MirrorChange.Define it -> define(it.settings(), draft);
+                    case MirrorChange.Create it -> create(it, creation, ids, draft);
+                    case MirrorChange.Switch it -> end(it.topics(), draft);
+                });
+    }
+
+    private static Outcome define(Map<String, String> settings, Draft draft) {
+        Map<String, String> before = draft.image().configs(MirrorState.SETTINGS);
+        List<String> removed = before.keySet().stream()
+                .filter(key -> !settings.containsKey(key))
+                .sorted()
+                .toList();
+        return before.equals(settings)
+                ? Outcome.ok()
+                : draft.emit(new MetadataRecord.ConfigChanged(MirrorState.SETTINGS, settings, removed));
+    }
+
+    /** One record has topic and state, so that no image shows the topic as writable. */
+    private static Outcome create(MirrorChange.Create change, TopicCreation creation, TopicIds ids, Draft draft) {
+        if (draft.image().configs(MirrorState.SETTINGS).isEmpty()) {
+            return Outcome.refused(Errors.INVALID_REQUEST, "The mirror has been stopped.");
+        }
+        Draft trial = new Draft(draft.image());
+        ControllerReply reply =
+                creation.decide(new ControllerRequest.CreateTopics(List.of(change.topic()), false), ids, trial);
+        Outcome outcome =
+                ((ControllerReply.TopicsCreated) reply).topics().getFirst().outcome();
+        if (!outcome.isOk()) {
+            return outcome;
+        }
+        TopicImage topic = trial.image().topic(change.topic().name()).orElseThrow();
+        Map<String, String> configs = new TreeMap<>(topic.configs());
+        configs.put(MirrorState.KEY, new MirrorState(change.source(), MirrorState.FOLLOWING).text());
+        return draft.emit(new MetadataRecord.TopicCreated(topic.name(), topic.id(), topic.partitions(), configs));
+    }
+
+    private static Outcome end(List<MirrorChange.SwitchedTopic> topics, Draft draft) {
+        if (topics.stream().anyMatch(it -> draft.image().topic(it.topicId()).isEmpty())) {
+            return Outcome.refused(Errors.UNKNOWN_TOPIC_ID, "A topic was deleted during the switch.");
+        }
+        for (MirrorChange.SwitchedTopic switched : topics) {
+            TopicImage topic = draft.image().topic(switched.topicId()).orElseThrow();
+            Outcome outcome = MirrorState.follows(topic) ? draft.emit(end(topic, switched)) : Outcome.ok();
+            if (!outcome.isOk()) {
+                return outcome;
+            }
+        }
+        return Outcome.ok();
+    }
+
+    /** One unit: a leader records the new epoch in its log in the same step in which it begins to accept writes. */
+    private static List<MetadataRecord> end(TopicImage topic, MirrorChange.SwitchedTopic switched) {
+        MirrorState state = new MirrorState(MirrorState.of(topic).orElseThrow().source(), switched.switchedAt());
+        List<MetadataRecord> records = new ArrayList<>();
+        records.add(new MetadataRecord.ConfigChanged(
+                ConfigTarget.topic(topic.name()), Map.of(MirrorState.KEY, state.text()), List.of()));
+        for (PartitionImage partition : topic.partitions()) {
+            int epoch = Math.max(partition.leaderEpoch(), switched.sourceEpoch()) + EPOCHS_TO_SPARE;
+            records.add(new MetadataRecord.PartitionChanged(topic.id(), EpochJumps.above(partition, epoch)));
+        }
+        return records;
+    }
+}

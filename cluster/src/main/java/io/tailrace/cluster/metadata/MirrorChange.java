@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.metadata;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.Uuid;
+
+/** What a mirror changes in the metadata. Each becomes records that all releases can read. */
+public sealed interface MirrorChange {
+    /** Replaces the settings of the mirror; none stop it. Answered by {@link ControllerReply.Done}. */
+    record Define(Map<String, String> settings) implements MirrorChange {
+        /** Without the source's login. */
+        @Override
+        public String toString() {
+            return "Define" + settings.keySet();
+        }
+    }
+
+    /**
+     * Creates a topic that rejects producers from its first moment. Answered by {@link ControllerReply.Done}.
+     *
+     * @param source as in {@link MirrorState}
+     */
+    record Create(ControllerRequest.NewTopic topic, String source) implements MirrorChange {}
+
+    /** Ends following: each topic begins leader epochs of its own and accepts writes. Answered by {@link ControllerReply.Done}. */
+    record Switch(List<SwitchedTopic> topics) implements MirrorChange {}
+
+    /**
+     * One topic of a switch.
+     *
+     * @param switchedAt as in {@link MirrorState}
+     * @param sourceEpoch the highest leader epoch that the source is known to have
+     */
+    record SwitchedTopic(Uuid topicId, long switchedAt, int sourceEpoch) {}
+}

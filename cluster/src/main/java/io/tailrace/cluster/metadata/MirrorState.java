@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.metadata;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Where a topic was copied from, and whether it still follows that source. The controller keeps it among the topic's settings, where users neither see nor
+ * change it.
+ *
+ * @param source the ids of the source's cluster and topic, as {@link #source(String, Uuid)} joins them
+ * @param switchedAt the sum of the partitions' end offsets at the switch; {@link #FOLLOWING} before it
+ */
+public record MirrorState(String source, long switchedAt) {
+    /** The name among the topic's settings. */
+    public static final String KEY = "mirror.state";
+
+    /** In place of {@link #switchedAt}. */
+    public static final long FOLLOWING = -1;
+
+    /** Holds the settings of the cluster's mirror. No request of Kafka's protocol can name it, because a node's name is a number. */
+    public static final ConfigTarget SETTINGS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror");
+
+    /** Nodes that can mirror report level 1 of this feature. It is never finalized. */
+    public static final String FEATURE = "mirror.version";
+
+    private static final String FOLLOWS = FOLLOWING + " ";
+
+    public static String source(String clusterId, Uuid topicId) {
+        return clusterId + "/" + topicId;
+    }
+
+    /** Empty for a topic that was not created by a mirror. */
+    public static Optional<MirrorState> of(TopicImage topic) {
+        return Optional.ofNullable(topic.configs().get(KEY))
+                .map(text -> text.split(" ", 2))
+                .map(parts -> new MirrorState(parts[1], Long.parseLong(parts[0])));
+    }
+
+    /** Whether the topic takes records from a mirror only. */
+    public static boolean follows(TopicImage topic) {
+        return topic.configs().getOrDefault(KEY, "").startsWith(FOLLOWS);
+    }
+
+    /** The settings of a topic without this state. */
+    public static Map<String, String> ofUsers(Map<String, String> configs) {
+        if (!configs.containsKey(KEY)) {
+            return configs;
+        }
+        Map<String, String> rest = new HashMap<>(configs);
+        rest.remove(KEY);
+        return rest;
+    }
+
+    /** The value of the setting. */
+    public String text() {
+        return switchedAt + " " + source;
+    }
+}
