@@ -102,10 +102,7 @@ final class CheckpointWriter {
 
     private ShardCheckpoint whole(LogDirectory home) {
         return checkpoint(
-                logs.values().stream()
-                        .filter(log -> log.state().home().equals(home))
-                        .toList(),
-                List.of());
+                logs.values().stream().filter(log -> log.home().equals(home)).toList(), List.of());
     }
 
     /** Says of each partition what there is of it in that directory: maybe nothing any more. */
@@ -114,7 +111,7 @@ final class CheckpointWriter {
         List<TopicPartition> gone = new ArrayList<>(0);
         for (TopicPartition partition : partitions) {
             PartitionLog log = logs.get(partition);
-            if (log != null && log.state().home().equals(home)) {
+            if (log != null && log.home().equals(home)) {
                 here.add(log);
             } else {
                 gone.add(partition);
@@ -139,7 +136,7 @@ final class CheckpointWriter {
 
     /** The ticket is on disk, with or without a checkpoint. */
     void synced() {
-        notedBefore.forEach(log -> log.state().tickets().forgetCut());
+        notedBefore.forEach(log -> log.tickets().forgetCut());
         notedBefore.clear();
         deleted.removeAll(deletedInTicket);
         deletedInTicket.clear();

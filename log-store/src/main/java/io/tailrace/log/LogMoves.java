@@ -100,7 +100,7 @@ public final class LogMoves {
                     continue;
                 }
                 Path copy = home.path().resolve(name);
-                if (log == null || log.state().home().equals(home) || wanted.containsKey(partition)) {
+                if (log == null || log.home().equals(home) || wanted.containsKey(partition)) {
                     retire(home, partition, copy);
                 } else {
                     wanted.put(partition, new Request(home, emptied(home, partition, copy)));
@@ -164,14 +164,14 @@ public final class LogMoves {
         StorageException fault = home.fault();
         PartitionLog log = logs.get(partition);
         if (fault == null && log != null) {
-            fault = log.state().fault();
+            fault = log.fault();
         }
         if (fault != null) {
             throw fault;
         }
         Request known = wanted.get(partition);
         if (known == null || !known.target().equals(home)) {
-            boolean moves = log != null && !log.state().home().equals(home);
+            boolean moves = log != null && !log.home().equals(home);
             Path copy =
                     moves ? createCopy(home, partition) : null; // before the old one goes: a crash leaves one at least
             cancel(partition);
@@ -338,7 +338,7 @@ public final class LogMoves {
         if (current == null
                 || out != null
                 || !isAlmostThere
-                || current.log().state().tickets().isInBackground()) {
+                || current.log().tickets().isInBackground()) {
             return;
         }
         PartitionLog log = current.log();

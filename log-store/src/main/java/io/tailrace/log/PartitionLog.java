@@ -488,6 +488,20 @@ public final class PartitionLog {
         state.recoverLater(new CrashRecovery(state, staging, entries));
     }
 
+    /** Why the log is offline; null while it is online. */
+    @Nullable
+    StorageException fault() {
+        return state.fault();
+    }
+
+    LogDirectory home() {
+        return state.home();
+    }
+
+    LogTickets tickets() {
+        return state.tickets();
+    }
+
     /** For the other parts of the shard. */
     LogState state() {
         return state;

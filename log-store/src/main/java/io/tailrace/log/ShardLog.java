@@ -124,9 +124,9 @@ public final class ShardLog implements AutoCloseable {
         if (log != null && log.state().isUnrecovered()) {
             log.state().settle();
         }
-        StorageException fault = log == null ? null : log.state().fault();
+        StorageException fault = log == null ? null : log.fault();
         if (log != null && fault != null) {
-            log.state().home().journal().abandon(log);
+            log.home().journal().abandon(log);
             if (fault.kind() != Kind.NOT_FOUND) { // deleted
                 failed.accept(new LogFailure(log.topicPartition(), fault));
             }
@@ -223,14 +223,14 @@ public final class ShardLog implements AutoCloseable {
                 break;
             }
             try {
-                log.state().tickets().collect(ticket, nowMs, all);
+                log.tickets().collect(ticket, nowMs, all);
             } catch (StorageException e) {
                 log.state().fail(e);
                 failures.add(new LogFailure(log.topicPartition(), LogDirectory.offline(e)));
             }
         }
         for (PartitionLog log : state.journaled()) {
-            log.state().tickets().collectJournaled(ticket);
+            log.tickets().collectJournaled(ticket);
         }
         state.journaled().clear();
         for (LogDirectory home : homes) {
@@ -255,8 +255,7 @@ public final class ShardLog implements AutoCloseable {
 
     private List<LogFailure> writeStaged(long nowMs) {
         List<LogFailure> failures = new ArrayList<>(0);
-        TurnWriter writer = new TurnWriter(state.staged(), nowMs);
-        writer.run(homes, failures);
+        Staging.writeAll(state.staged(), homes, failures, nowMs);
         state.staged().clear();
         return failures;
     }
@@ -292,11 +291,11 @@ public final class ShardLog implements AutoCloseable {
 
     private static void collectInBackground(PartitionLog log, SyncTicket ticket) {
         if (!log.isOnline()) {
-            log.state().home().journal().abandon(log);
+            log.home().journal().abandon(log);
             return;
         }
         try {
-            log.state().tickets().collectInBackground(ticket);
+            log.tickets().collectInBackground(ticket);
         } catch (StorageException e) {
             log.state().fail(e);
         }
@@ -305,7 +304,7 @@ public final class ShardLog implements AutoCloseable {
     /** What the ticket promised is on disk. */
     public void onSynced(SyncTicket ticket) {
         boolean isBackground = finish(ticket);
-        ticket.promises().forEach(promise -> promise.log().state().tickets().synced(promise));
+        ticket.promises().forEach(promise -> promise.log().tickets().synced(promise));
         if (!ticket.promises().isEmpty()) {
             checkpoints.outdated();
         }
@@ -334,14 +333,14 @@ public final class ShardLog implements AutoCloseable {
         }
         List<LogFailure> failures = new ArrayList<>();
         for (PartitionLog log : logs.values()) {
-            StorageException fault = log.state().home().fault();
+            StorageException fault = log.home().fault();
             if (fault != null) {
                 failures.add(new LogFailure(log.topicPartition(), fault));
             }
         }
         for (SyncTicket.Promise promise : ticket.promises()) {
-            if (promise.log().state().home().fault() == null) {
-                promise.log().state().tickets().synced(promise);
+            if (promise.log().home().fault() == null) {
+                promise.log().tickets().synced(promise);
             }
         }
         return failures;
@@ -352,7 +351,7 @@ public final class ShardLog implements AutoCloseable {
         boolean isBackground = ticket == background;
         if (isBackground) {
             background = null;
-            ticket.promises().forEach(promise -> promise.log().state().tickets().backgroundDone());
+            ticket.promises().forEach(promise -> promise.log().tickets().backgroundDone());
         } else if (ticket == out) {
             out = null;
             ticket.promises().forEach(promise -> promise.log().state().syncs().ticketDone());
@@ -454,7 +453,7 @@ public final class ShardLog implements AutoCloseable {
         homes.forEach(home -> state.unsynced().addAll(home.journal().covered()));
         for (PartitionLog log : logs.values()) {
             try {
-                log.state().tickets().prepareClose();
+                log.tickets().prepareClose();
             } catch (StorageException e) {
                 log.state().fence(e);
             }
@@ -474,9 +473,8 @@ public final class ShardLog implements AutoCloseable {
     }
 
     private void closeHome(LogDirectory home) {
-        boolean allSound = logs.values().stream()
-                .filter(log -> log.state().home().equals(home))
-                .allMatch(PartitionLog::isOnline);
+        boolean allSound =
+                logs.values().stream().filter(log -> log.home().equals(home)).allMatch(PartitionLog::isOnline);
         if (home.fault() != null || !allSound) {
             home.journal().close(false);
             return;

@@ -64,7 +64,7 @@ final class ShardOpening {
                 continue;
             }
             home.addPartitions(1);
-            StorageException fault = log.state().fault();
+            StorageException fault = log.fault();
             if (fault != null) {
                 failures.add(new LogFailure(found.partition(), fault));
             }

@@ -16,13 +16,15 @@ import io.tailrace.log.txn.AbortedTransaction;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of batches into one log: checked and given offsets as they come, staged, and written together at the end of the turn.
- * Epochs and producers take them in when they are staged, so that what comes next in the turn is checked against them.
+ * Appends batches to one log. It checks them, assigns offsets and stages them; {@link #writeAll} writes them at the end of the turn.
+ *
+ * <p>Staging a batch updates leader epochs and producer states at once, so the next batch of the turn is checked against them.
  */
 final class Staging {
 
@@ -119,20 +121,87 @@ final class Staging {
         }
     }
 
-    /** How many bytes the turn has staged. */
-    int bytes() {
-        return bytes;
+    /**
+     * Writes all batches of a turn to their segments. Small writes also go to the journal, so that one sync makes them all durable.
+     *
+     * @param failures receives an entry for each failed write
+     */
+    static void writeAll(
+            Collection<PartitionLog> staged, List<LogDirectory> homes, List<LogFailure> failures, long nowMs) {
+        long turnBytes = 0;
+        for (PartitionLog log : staged) {
+            turnBytes += log.staging().bytes;
+        }
+        for (LogDirectory home : homes) {
+            List<Staging> direct = new ArrayList<>();
+            List<Staging> small = new ArrayList<>();
+            long smallBytes = 0;
+            for (PartitionLog log : staged) {
+                Staging staging = log.staging();
+                if (!log.home().equals(home)) {
+                    continue;
+                }
+                if (staging.isJournalable() && home.journal().policy().takes(staging.bytes, turnBytes, staged.size())) {
+                    small.add(staging);
+                    smallBytes += staging.bytes;
+                } else {
+                    direct.add(staging);
+                }
+            }
+            if (!small.isEmpty() && !home.journal().hasRoom(smallBytes, small.size())) {
+                direct.addAll(small);
+                small.clear();
+            }
+            direct.forEach(staging -> staging.tryWrite(false, failures, nowMs));
+            writeJournaled(home, small, failures, nowMs);
+        }
+        staged.forEach(log -> log.staging().clear());
+    }
+
+    /** Writes the segments first, because the journal must not contain a batch that failed there. */
+    private static void writeJournaled(LogDirectory home, List<Staging> small, List<LogFailure> failures, long nowMs) {
+        List<Journal.Append<PartitionLog>> appends = new ArrayList<>(small.size());
+        for (Staging staging : small) {
+            Journal.Append<PartitionLog> append = staging.journalAppend();
+            if (staging.tryWrite(true, failures, nowMs)) {
+                appends.add(append);
+            }
+        }
+        if (appends.isEmpty()) {
+            return;
+        }
+        try {
+            home.journal().write(appends);
+            appends.forEach(append -> append.log().staging().journaled());
+        } catch (StorageException e) {
+            if (e.kind() == Kind.NO_SPACE) {
+                appends.forEach(append -> append.log().staging().notJournaled(append, nowMs));
+                return;
+            }
+            home.fail(e);
+            appends.forEach(append -> failures.add(new LogFailure(append.log().topicPartition(), e)));
+        }
+    }
+
+    private boolean tryWrite(boolean journaled, List<LogFailure> failures, long nowMs) {
+        try {
+            write(journaled, nowMs);
+            return true;
+        } catch (StorageException e) {
+            failures.add(new LogFailure(state.partition(), e));
+            return false;
+        }
     }
 
     /** Whether what is staged may go through the journal. */
-    boolean isJournalable() {
+    private boolean isJournalable() {
         return state.fault() == null
                 && state.config().flush().syncsEveryBatch()
                 && state.syncs().isCovered(state.logEndOffset());
     }
 
     /** What is staged, for the journal; to be taken before it is written and used before {@link #clear}. */
-    Journal.Append<PartitionLog> journalAppend() {
+    private Journal.Append<PartitionLog> journalAppend() {
         return new Journal.Append<>(
                 state.log(),
                 state.topicId(),
@@ -144,13 +213,13 @@ final class Staging {
     }
 
     /** The journal has it. */
-    void journaled() {
+    private void journaled() {
         state.syncs().journaledTo(state.logEndOffset());
         shard.journaled().add(state.log());
     }
 
     /** The journal lacked space: a sync of the segments, which have the batches, makes them durable. */
-    void notJournaled(Journal.Append<PartitionLog> append, long nowMs) {
+    private void notJournaled(Journal.Append<PartitionLog> append, long nowMs) {
         state.syncs().mayBeJournaled();
         state.syncs().written(append.endOffset() - append.startOffset(), nowMs);
         shard.unsynced().add(state.log());
@@ -165,7 +234,7 @@ final class Staging {
     }
 
     /**
-     * Writes what is staged. What fails is void: no byte of it stays in the log.
+     * Writes the staged batches to the segments. If that fails, none of their bytes stay in the log.
      *
      * @param journaled whether the journal makes it durable; the segments then are synced later
      */
@@ -198,7 +267,7 @@ final class Staging {
         }
     }
 
-    /** A full disk is no fault of the device: the log goes back to where it was and is loaded anew when it is needed. */
+    /** On a full disk the log stays online: it returns to its earlier end, and is reloaded at its next use. */
     private void takeBack(Segments segments, Segments.Mark mark, StorageException cause) {
         if (cause.kind() != Kind.NO_SPACE) {
             state.fail(cause);

@@ -256,7 +256,7 @@ public final class SyncTicket {
                 }
             });
         }
-        spread.run(pieces);
+        (count == 1 ? Spread.NONE : spread).run(pieces); // one file needs no other thread
         failures.forEach(own -> own.forEach(failed::putIfAbsent));
     }
 

@@ -247,6 +247,18 @@ final class ArrowsTest {
                 .haveFullyQualifiedName("java.util.Timer"));
     }
 
+    /** Two classes pause between attempts, each on a thread that does nothing else. */
+    @Test
+    void nothingElseSleepsByTimeUnit() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackage("io.tailrace.client.bench..")
+                .and()
+                .haveNameNotMatching(".*\\.(Candidacy|PeerVerticle)")
+                .should()
+                .callMethod(java.util.concurrent.TimeUnit.class, "sleep", long.class));
+    }
+
     @Test
     void eachApiIsAClassNamedForIt() {
         check(classes()

@@ -3,7 +3,7 @@ package io.tailrace.broker.api;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.Patience;

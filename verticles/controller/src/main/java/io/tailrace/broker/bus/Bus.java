@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.bus;
 
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.ApiCall;
 import io.tailrace.cluster.bus.GroupCall;

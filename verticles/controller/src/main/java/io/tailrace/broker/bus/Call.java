@@ -3,14 +3,17 @@ package io.tailrace.broker.bus;
 
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One local request on its way: what was asked, and where the answer goes. It travels as one instance; the receiver answers through {@link
+ * A request on the local event bus, together with the promise for its reply. It travels by reference. The receiver answers through {@link
  * Replies}.
  *
- * @param <Q> the sealed family asked
+ * @param <Q> the sealed family of the request
  */
 public final class Call<Q> {
 
@@ -18,7 +21,7 @@ public final class Call<Q> {
     private final ContextInternal asker;
     private final AtomicInteger inFlight;
 
-    /** Of the asker's context: of one without, Vert.x drops what listeners throw. */
+    /** Bound to the caller's context: without a context, Vert.x drops the exceptions of listeners. */
     private final Promise<Object> answer;
 
     /** Set by the receiver, read on the asker's context after the hand-over. */
@@ -45,21 +48,6 @@ public final class Call<Q> {
         return answer;
     }
 
-    void decide(Object outcome) {
-        reply = outcome;
-    }
-
-    void decideFailure(Throwable cause) {
-        failure = cause;
-    }
-
-    /** On the asker's context. Nothing happens if the call has failed before. */
-    void deliver() {
-        if (failure == null ? answer.tryComplete(reply) : answer.tryFail(failure)) {
-            inFlight.decrementAndGet();
-        }
-    }
-
     /** On the asker's context. */
     void fail(Throwable cause) {
         if (answer.tryFail(cause)) {
@@ -67,8 +55,49 @@ public final class Call<Q> {
         }
     }
 
-    /** The asker has ended: its thread, on which it would hear of the answer, is gone. */
-    void abandon() {
-        inFlight.decrementAndGet();
+    /**
+     * Collects the replies of one turn of a shard. They leave together, in one task for each calling context. Only the shard's thread uses
+     * it.
+     */
+    public static final class Replies {
+
+        private List<Call<?>> decided = new ArrayList<>();
+
+        /** Answers a call, once. The reply leaves with the next {@link #flush}. */
+        public void reply(Call<?> call, Object outcome) {
+            call.reply = outcome;
+            decided.add(call);
+        }
+
+        /** Fails a call. This is for bugs; expected errors are part of a reply. */
+        public void fail(Call<?> call, Throwable cause) {
+            call.failure = cause;
+            decided.add(call);
+        }
+
+        /** Sends the collected replies. Replies to a context that has closed are dropped. */
+        public void flush() {
+            while (!decided.isEmpty()) {
+                List<Call<?>> batch = decided;
+                decided = new ArrayList<>();
+                ContextInternal asker = batch.get(0).asker;
+                batch.removeIf(call -> call.asker != asker && decided.add(call));
+                // Not execute(): a worker thread would run without its context, and get a new one for its next call.
+                try {
+                    asker.emit(batch, Replies::deliver);
+                } catch (RejectedExecutionException closed) {
+                    batch.forEach(call -> call.inFlight.decrementAndGet());
+                }
+            }
+        }
+
+        /** Runs on the caller's context. A call that has failed before stays failed. */
+        private static void deliver(List<Call<?>> calls) {
+            for (Call<?> call : calls) {
+                if (call.failure == null ? call.answer.tryComplete(call.reply) : call.answer.tryFail(call.failure)) {
+                    call.inFlight.decrementAndGet();
+                }
+            }
+        }
     }
 }

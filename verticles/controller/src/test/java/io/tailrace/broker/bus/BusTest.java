@@ -3,6 +3,7 @@ package io.tailrace.broker.bus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.FindCleanable;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;

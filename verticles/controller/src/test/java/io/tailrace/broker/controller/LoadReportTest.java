@@ -4,7 +4,7 @@ package io.tailrace.broker.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.bus.Bus;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ControllerReply.HeartbeatTaken;

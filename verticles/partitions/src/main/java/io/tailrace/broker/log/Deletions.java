@@ -2,7 +2,7 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.log.disk.StorageException;
 import java.util.ArrayList;

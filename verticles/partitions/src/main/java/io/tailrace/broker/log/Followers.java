@@ -2,7 +2,7 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.FollowerTurn;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.replication.CopySession;

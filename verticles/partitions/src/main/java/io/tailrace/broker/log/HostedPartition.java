@@ -22,7 +22,7 @@ final class HostedPartition {
 
     private final PartitionKey key;
     private final PartitionLog log;
-    private final LeaderReplica<PendingAppend.Ticket> leader;
+    private final LeaderReplica<LeaderHost.Ticket> leader;
     private final FollowerReplica follower;
     private final WaitList readers = new WaitList();
 
@@ -134,7 +134,7 @@ final class HostedPartition {
         return log;
     }
 
-    LeaderReplica<PendingAppend.Ticket> leader() {
+    LeaderReplica<LeaderHost.Ticket> leader() {
         return leader;
     }
 

@@ -24,7 +24,7 @@ final class IsrProposals {
     /** Less than the machines wait before they look again. */
     private static final long TIMEOUT_MS = 5_000;
 
-    private record Proposal(HostedPartition partition, LeaderEffect.AlterIsr<PendingAppend.Ticket> wanted) {}
+    private record Proposal(HostedPartition partition, LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted) {}
 
     private final Context shard;
     private final ControllerClient controller;
@@ -37,7 +37,7 @@ final class IsrProposals {
         this.nodeId = nodeId;
     }
 
-    void add(HostedPartition partition, LeaderEffect.AlterIsr<PendingAppend.Ticket> wanted) {
+    void add(HostedPartition partition, LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted) {
         proposals.add(new Proposal(partition, wanted));
     }
 
@@ -73,7 +73,7 @@ final class IsrProposals {
     }
 
     private static void answer(LeaderHost leaders, Proposal proposal, Errors error) {
-        LeaderEffect.AlterIsr<PendingAppend.Ticket> wanted = proposal.wanted;
+        LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted = proposal.wanted;
         LOG.info(
                 "{}: in-sync replicas {} in epoch {}: {}",
                 proposal.partition.log().topicPartition(),
@@ -102,7 +102,7 @@ final class IsrProposals {
     }
 
     private static ControllerRequest.IsrChange change(Proposal proposal) {
-        LeaderEffect.AlterIsr<PendingAppend.Ticket> wanted = proposal.wanted;
+        LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted = proposal.wanted;
         return new ControllerRequest.IsrChange(
                 proposal.partition.key().topicId(),
                 proposal.partition.key().partition(),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.broker.bus.Call;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
@@ -8,41 +10,82 @@ import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
 import io.tailrace.log.disk.StorageException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the machines that lead the partitions of a shard: steps them and carries out their effects. What a producer is told follows from the machine
- * alone.
+ * Runs the {@link io.tailrace.cluster.replication.LeaderReplica} of each partition that a shard leads, and performs its effects.
  *
- * <p>An event that an effect brings about at once waits until the step is done, as {@link io.tailrace.cluster.machine.Machine} demands.
+ * <p>An append request starts here. Each part goes to the leader of its partition, which decides when it is acknowledged or rejected. The
+ * reply leaves when all parts are decided. Batches are only staged here; {@link GroupCommit} writes and syncs them at the end of the turn.
+ *
+ * <p>Events that an effect causes wait until the current step is done, as {@link io.tailrace.cluster.machine.Machine} requires.
  */
 final class LeaderHost {
 
-    private record Step(HostedPartition partition, LeaderEvent<PendingAppend.Ticket> event) {}
+    private record Step(HostedPartition partition, LeaderEvent<Ticket> event) {}
 
+    private final Replies replies;
+    private final DeadlineWheel deadlines;
     private final TouchedPartitions touched;
     private final ParkedReads reads;
     private final IsrProposals proposals;
     private final LogMetrics meters;
-    private final NewProducers newProducers;
+    private final NewProducers newProducers = new NewProducers();
     private final ArrayDeque<Step> next = new ArrayDeque<>();
+    private final List<PendingAppend> unacknowledged = new ArrayList<>();
     private boolean stepping;
 
     LeaderHost(
+            Replies replies,
+            DeadlineWheel deadlines,
             TouchedPartitions touched,
             ParkedReads reads,
             IsrProposals proposals,
-            LogMetrics meters,
-            NewProducers newProducers) {
+            LogMetrics meters) {
+        this.replies = replies;
+        this.deadlines = deadlines;
         this.touched = touched;
         this.reads = reads;
         this.proposals = proposals;
         this.meters = meters;
-        this.newProducers = newProducers;
     }
 
-    void step(HostedPartition partition, LeaderEvent<PendingAppend.Ticket> event, long nowMs) {
+    void onAppend(Call<?> call, Append request, HostedPartitions partitions, long nowMs) {
+        PendingAppend pending = new PendingAppend(call, request);
+        List<Append.Part> parts = request.parts();
+        for (int i = 0; i < parts.size(); i++) {
+            Append.Part part = parts.get(i);
+            HostedPartition partition = partitions.findOrCreate(part.partition(), nowMs);
+            if (partition == null) {
+                pending.refuse(i, Append.Result.refused(partitions.failure(part.partition())));
+                newProducers.refused(part, nowMs);
+            } else {
+                Ticket ticket = new Ticket(pending, i, partition);
+                pending.tickets[i] = ticket;
+                step(partition, new LeaderEvent.AppendRequested<>(ticket, request.acks(), part.leaderEpoch()), nowMs);
+            }
+        }
+        if (request.acks() == 0) {
+            unacknowledged.add(pending);
+        } else if (pending.undecided == 0) {
+            pending.reply();
+        } else {
+            pending.waiting = true;
+            deadlines.add(pending, request.deadlineMs());
+        }
+    }
+
+    /** Replies to requests with acks=0, which releases their buffers. Call this only after the batches of the turn are written. */
+    void answerUnacknowledged() {
+        unacknowledged.forEach(PendingAppend::reply);
+        unacknowledged.clear();
+    }
+
+    void step(HostedPartition partition, LeaderEvent<Ticket> event, long nowMs) {
         if (stepping) {
             next.add(new Step(partition, event));
             return;
@@ -58,7 +101,7 @@ final class LeaderHost {
         }
     }
 
-    /** The log has more, or starts later: followers have something to copy, or to delete. */
+    /** The log has grown or starts later, so followers have records to copy or to delete. */
     void onLogChanged(HostedPartition partition, long nowMs) {
         reads.onWritten(partition);
         if (partition.leader().hasFollowerAtEnd()) {
@@ -66,26 +109,26 @@ final class LeaderHost {
         }
     }
 
-    private void perform(HostedPartition partition, LeaderEvent<PendingAppend.Ticket> event, long nowMs) {
+    private void perform(HostedPartition partition, LeaderEvent<Ticket> event, long nowMs) {
         long before = partition.leader().highWatermark();
-        for (LeaderEffect<PendingAppend.Ticket> effect : partition.leader().step(event, nowMs)) {
+        for (LeaderEffect<Ticket> effect : partition.leader().step(event, nowMs)) {
             switch (effect) {
-                case LeaderEffect.Append<PendingAppend.Ticket> append -> append(append.ticket(), nowMs);
-                case LeaderEffect.Acknowledge<PendingAppend.Ticket> acknowledge ->
-                    acknowledge.ticket().acknowledge();
-                case LeaderEffect.Refuse<PendingAppend.Ticket> refuse ->
+                case LeaderEffect.Append<Ticket> append -> append(append.ticket(), nowMs);
+                case LeaderEffect.Acknowledge<Ticket> acknowledge ->
+                    acknowledge.ticket().append.partDecided();
+                case LeaderEffect.Refuse<Ticket> refuse ->
                     refuse(refuse.ticket(), Append.Result.refused(refuse.error()), nowMs);
-                case LeaderEffect.AdvanceHighWatermark<PendingAppend.Ticket> advance ->
+                case LeaderEffect.AdvanceHighWatermark<Ticket> advance ->
                     reads.onVisible(partition, partition.becameVisible(before, advance.highWatermark()));
-                case LeaderEffect.AlterIsr<PendingAppend.Ticket> alter -> proposals.add(partition, alter);
-                case LeaderEffect.Answer<PendingAppend.Ticket> answer -> reads.onNews(partition, answer);
+                case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter);
+                case LeaderEffect.Answer<Ticket> answer -> reads.onNews(partition, answer);
             }
         }
     }
 
-    private void append(PendingAppend.Ticket ticket, long nowMs) {
+    private void append(Ticket ticket, long nowMs) {
         HostedPartition partition = ticket.partition;
-        Append request = ticket.append.request();
+        Append request = ticket.append.request;
         Append.Part part = request.parts().get(ticket.part);
         int bytes = part.records().remaining();
         AppendOrigin origin = origin(request);
@@ -121,7 +164,7 @@ final class LeaderHost {
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), appended.endOffset()), nowMs);
             }
             case AppendResult.Duplicate old -> {
-                touched.add(partition, 0); // what it repeats may not be synced yet
+                touched.add(partition, 0); // the original batch may not be synced yet
                 ticket.staged(old.baseOffset(), old.logAppendTimeMs(), old.logStartOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), old.endOffset()), nowMs);
             }
@@ -130,12 +173,12 @@ final class LeaderHost {
         }
     }
 
-    private void refuse(PendingAppend.Ticket ticket, Append.Result result, long nowMs) {
-        Append request = ticket.append.request();
+    private void refuse(Ticket ticket, Append.Result result, long nowMs) {
+        Append request = ticket.append.request;
         if (request.origin() == Append.Origin.CLIENT) {
             newProducers.refused(request.parts().get(ticket.part), nowMs);
         }
-        ticket.refuse(result);
+        ticket.append.refuse(ticket.part, result);
     }
 
     private static AppendOrigin origin(Append request) {
@@ -152,5 +195,78 @@ final class LeaderHost {
                 .toList();
         String message = rejected.message().isEmpty() ? null : rejected.message();
         return new Append.Result(rejected.error(), -1, -1, logStartOffset, records, message);
+    }
+
+    /** One part of an append request, as the leader's machine knows it. Compared by identity. */
+    static final class Ticket {
+
+        private final PendingAppend append;
+        private final int part;
+        private final HostedPartition partition;
+
+        private Ticket(PendingAppend append, int part, HostedPartition partition) {
+            this.append = append;
+            this.part = part;
+            this.partition = partition;
+        }
+
+        /** Stores the result that the producer gets if the leader acknowledges this part. */
+        private void staged(long baseOffset, long appendTimeMs, long logStartOffset) {
+            append.results[part] =
+                    new Append.Result(Errors.NONE, baseOffset, appendTimeMs, logStartOffset, List.of(), null);
+        }
+    }
+
+    /** An append request that has no reply yet. */
+    private final class PendingAppend extends DeadlineWheel.Deadline {
+
+        private final Call<?> call;
+        private final Append request;
+        private final Append.Result[] results;
+
+        /** Null for a part that was rejected before it reached a leader. */
+        private final @Nullable Ticket[] tickets;
+
+        private int undecided;
+
+        /** Whether the last decision sends the reply. False while the parts are still handed out, and after the deadline. */
+        private boolean waiting;
+
+        PendingAppend(Call<?> call, Append request) {
+            this.call = call;
+            this.request = request;
+            this.undecided = request.parts().size();
+            this.results = new Append.Result[undecided];
+            this.tickets = new Ticket[undecided];
+        }
+
+        void refuse(int part, Append.Result result) {
+            results[part] = result;
+            partDecided();
+        }
+
+        void partDecided() {
+            undecided--;
+            if (undecided == 0 && waiting) {
+                waiting = false;
+                deadlines.cancel(this);
+                reply();
+            }
+        }
+
+        @Override
+        void expire(long nowMs) {
+            waiting = false;
+            for (Ticket ticket : tickets) {
+                if (ticket != null) {
+                    step(ticket.partition, new LeaderEvent.Expired<>(ticket), nowMs);
+                }
+            }
+            reply();
+        }
+
+        void reply() {
+            replies.reply(call, new Append.Reply(Arrays.asList(results)));
+        }
     }
 }

@@ -2,7 +2,7 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;

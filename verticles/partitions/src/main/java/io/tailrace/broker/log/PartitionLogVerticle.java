@@ -2,7 +2,7 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.BeginVerification;
@@ -56,7 +56,6 @@ public final class PartitionLogVerticle extends VerticleBase {
     private final Replies replies = new Replies();
     private @Nullable MessageConsumer<Call<LogRequest<?>>> consumer;
     private DeadlineWheel deadlines;
-    private Appends appends;
     private Reads reads;
     private ParkedReads parked;
     private LeaderHost leaders;
@@ -85,7 +84,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         this.ports = ports;
     }
 
-    /** How a shard is to be deployed. */
+    /** The options for deploying a shard. */
     public static DeploymentOptions options(int shard) {
         return new DeploymentOptions()
                 .setThreadingModel(ThreadingModel.WORKER)
@@ -93,7 +92,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 .setWorkerPoolSize(1);
     }
 
-    /** Of the shard's thread, for what works there too; null until it starts. */
+    /** The context of the shard's thread, for other verticles that run there; null before the start. */
     public Context context() {
         return context;
     }
@@ -117,12 +116,10 @@ public final class PartitionLogVerticle extends VerticleBase {
         });
         deadlines = new DeadlineWheel(nowMs);
         PartitionReader reader = new PartitionReader(shardLog, ports.inTouch(), rules.followersServe());
-        NewProducers newProducers = new NewProducers();
         TouchedPartitions touched = new TouchedPartitions();
         parked = new ParkedReads(replies, deadlines, reader, rules.followersServe());
         proposals = new IsrProposals(context, ports.controller(), rules.nodeId());
-        leaders = new LeaderHost(touched, parked, proposals, ports.meters(), newProducers);
-        appends = new Appends(replies, deadlines, leaders, newProducers);
+        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, ports.meters());
         reads = new Reads(replies, leaders, parked, reader, rules.followersServe());
         failures = new FailureReports(context, ports.controller(), rules.nodeId());
         followers = new Followers(replies, touched, parked);
@@ -158,7 +155,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         return consumer.completion();
     }
 
-    /** Told to the controller at once: what this node leads of it is to be led by others. */
+    /** Reports an offline log to the controller at once, so that another node becomes its leader. */
     private void onLogLost(boolean wasLast) {
         ports.onLogLost().run();
         failures.look(partitions);
@@ -179,7 +176,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         }
     }
 
-    /** Many images in a row are looked at once. */
+    /** Applies only the newest of several images that arrive in a row. */
     private void scheduleImage() {
         if (!imageScheduled && !stopping) {
             imageScheduled = true;
@@ -187,7 +184,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 imageScheduled = false;
                 if (!stopping) {
                     partitions.onImage(System.currentTimeMillis());
-                    finish(System.currentTimeMillis());
+                    endTurn(System.currentTimeMillis());
                 }
             });
         }
@@ -196,10 +193,10 @@ public final class PartitionLogVerticle extends VerticleBase {
     private void turn() {
         turnScheduled = false;
         if (queue.isEmpty() || (commit.isSyncing() && isCrowded())) {
-            return; // the stop has taken them; or the end of the sync has them taken
+            return; // the stop has emptied the queue, or the end of the sync schedules the next turn
         }
         long nowMs = System.currentTimeMillis();
-        partitions.onImage(nowMs); // whoever sent these requests may have seen the newest
+        partitions.onImage(nowMs); // the handlers may have seen a newer image than this shard
         boolean isFirst = true;
         for (int left = queue.size(); left > 0 && (isFirst || !isCrowded()); left--) {
             isFirst = false;
@@ -216,16 +213,16 @@ public final class PartitionLogVerticle extends VerticleBase {
                 ports.onBroken().accept(bug);
             }
         }
-        finish(nowMs);
+        endTurn(nowMs);
         goOn();
     }
 
-    /** Whether more logs are in memory than there is room for: those of the requests so far are to be written first, and to leave it. */
+    /** Whether too many logs are in memory. The turn then ends early, so that logs can be written and unloaded. */
     private boolean isCrowded() {
         return !stopping && partitions.shardLog().isCrowded();
     }
 
-    /** Has the requests taken that were left, unless the end of the sync does. */
+    /** Schedules a turn for the remaining requests, unless the end of the sync will do that. */
     private void goOn() {
         if (!queue.isEmpty() && !(commit.isSyncing() && isCrowded())) {
             scheduleTurn();
@@ -234,7 +231,7 @@ public final class PartitionLogVerticle extends VerticleBase {
 
     private void take(Call<LogRequest<?>> call, long nowMs) {
         switch (call.request()) {
-            case Append append -> appends.onAppend(call, append, partitions, nowMs);
+            case Append append -> leaders.onAppend(call, append, partitions, nowMs);
             case BeginVerification begin -> replies.reply(call, lookups.beginVerification(begin, nowMs));
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
@@ -255,30 +252,37 @@ public final class PartitionLogVerticle extends VerticleBase {
         }
     }
 
-    /** What ends everything that ran on this thread: writes, the sync, answers, the alarm. */
-    private void finish(long nowMs) {
+    /** Ends each task that ran on this thread. The order of the steps matters. */
+    private void endTurn(long nowMs) {
+        // 1. Write the staged batches and start their sync. Step 2 needs them in the files.
         commit.endTurn(queue.isEmpty(), nowMs, this::afterSync);
+
+        // 2. Decide all replies that the write or the last sync has made possible.
         parked.endTurn();
-        appends.answerUnacknowledged();
+        leaders.answerUnacknowledged();
         followers.answer(partitions, nowMs);
         deletions.look();
-        proposals.flush(leaders, partitions.brokerEpoch(), () -> finish(System.currentTimeMillis()));
+        proposals.flush(leaders, partitions.brokerEpoch(), () -> endTurn(System.currentTimeMillis()));
+
+        // 3. Send the replies, and set the timer for the requests that still wait.
         replies.flush();
         setAlarm();
+
+        // 4. Do the slow work last, so that it delays no reply: unload idle logs, and sync on this thread.
         partitions.rest(nowMs);
         commit.syncInPlace();
     }
 
     private void afterSync() {
-        finish(System.currentTimeMillis());
+        endTurn(System.currentTimeMillis());
         goOn();
     }
 
-    /** Syncs what is due without an append: by time, or since a crash. */
+    /** Syncs logs whose flush interval has passed, or that a crash left unsynced. */
     private void idleTurn() {
         long nowMs = System.currentTimeMillis();
         commit.endIdleTurn(nowMs, this::afterSync);
-        finish(nowMs);
+        endTurn(nowMs);
     }
 
     private void setAlarm() {
@@ -294,11 +298,11 @@ public final class PartitionLogVerticle extends VerticleBase {
             alarmMs = Long.MAX_VALUE;
             long nowMs = System.currentTimeMillis();
             deadlines.advance(nowMs);
-            finish(nowMs);
+            endTurn(nowMs);
         });
     }
 
-    /** Done when what was put on this thread before the stop has run: Vert.x refuses, loudly, what it finds behind the end of its context. */
+    /** Completes when all queued tasks have run. Vert.x logs an error for each task that is left when a context closes. */
     private Future<Void> drained() {
         Promise<Void> drained = Promise.promise();
         context.runOnContext(behindTheRest -> {
@@ -323,7 +327,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         return silent.compose(unregistered -> {
                     turn();
                     partitions.onImage(System.currentTimeMillis()); // deletes the logs of topics that were just deleted
-                    finish(System.currentTimeMillis());
+                    endTurn(System.currentTimeMillis());
                     return commit.idle();
                 })
                 .compose(synced -> {

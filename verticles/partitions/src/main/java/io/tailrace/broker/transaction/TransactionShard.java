@@ -3,7 +3,7 @@ package io.tailrace.broker.transaction;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.Call;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.coordinator.CoordinatorHost;
 import io.tailrace.broker.coordinator.HostedCoordinator;
 import io.tailrace.cluster.bus.TransactionCall;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.broker.api.Asking;
 import io.tailrace.broker.api.ControllerAtHand;
 import io.tailrace.broker.bus.Bus;
-import io.tailrace.broker.bus.Replies;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.cluster.bus.GroupReply;
