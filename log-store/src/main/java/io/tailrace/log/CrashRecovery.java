@@ -17,19 +17,10 @@ import java.util.List;
  * in memory only, and what it took would come back into the middle of what is appended next. What is in the journal, too, is as durable as
  * it was (and a cut before it is on disk); its segments are synced later, by a ticket nobody waits for, after which the log no longer needs
  * the old journal.
+ *
+ * @param entries of this log, in their order
  */
-final class CrashRecovery {
-
-    private final LogState state;
-    private final Staging staging;
-    private final List<JournalEntry> entries;
-
-    /** @param entries of this log, in their order */
-    CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries) {
-        this.state = state;
-        this.staging = staging;
-        this.entries = entries;
-    }
+record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries) {
 
     /** @param loaded the log, just loaded */
     void run(LoadedLog loaded) {

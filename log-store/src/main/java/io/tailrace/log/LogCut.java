@@ -5,15 +5,7 @@ import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
 
 /** Takes records away: at the end, where a leader's history differs; at the start, where they have had their time. */
-final class LogCut {
-
-    private final LogState state;
-    private final Staging staging;
-
-    LogCut(LogState state, Staging staging) {
-        this.state = state;
-        this.staging = staging;
-    }
+record LogCut(LogState state, Staging staging) {
 
     /** See {@link PartitionLog#truncateTo}. */
     long truncateTo(long offset) {

@@ -16,21 +16,10 @@ import org.apache.kafka.common.protocol.Errors;
  * commit; in a group with members only offsets of topics without subscribers age. An offset committed with a retention time of its
  * own (OffsetCommit 2 to 4) goes when that is over. Offsets that a transaction has staged in never go. When a group without members has
  * lost its last offset, it goes too.
+ *
+ * @param newOffsetGroup makes the group that holds offsets of a consumer without a group protocol
  */
-final class OffsetDecisions {
-
-    private final GroupRules rules;
-    private final GroupTable groups;
-    private final OffsetTable offsets;
-    private final Function<String, Group> newOffsetGroup;
-
-    /** @param newOffsetGroup makes the group that holds offsets of a consumer without a group protocol */
-    OffsetDecisions(GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
-        this.rules = rules;
-        this.groups = groups;
-        this.offsets = offsets;
-        this.newOffsetGroup = newOffsetGroup;
-    }
+record OffsetDecisions(GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
 
     void decide(OffsetRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
         switch (request) {

@@ -19,19 +19,7 @@ import java.util.Optional;
  * Brings back what a log knows of its producers: the latest snapshot that can be believed, and the headers of the batches after
  * it. The transaction indexes of the replayed part are made anew on the way.
  */
-final class ProducerLoader {
-
-    private final Workbench bench;
-    private final SegmentListing listing;
-    private final ProducerLimits limits;
-    private final long nowMs;
-
-    ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits limits, long nowMs) {
-        this.bench = bench;
-        this.listing = listing;
-        this.limits = limits;
-        this.nowMs = nowMs;
-    }
+record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits limits, long nowMs) {
 
     /**
      * @param believedBelow transaction indexes are right for markers below this offset

@@ -14,21 +14,13 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Handles JoinGroup: admits members, gives them ids, and starts a rebalance if one is needed. */
-final class Joins {
+record Joins(GroupRules rules, Rebalances rebalances) {
 
     /** From this version of JoinGroup on, a new member gets its id first and joins with it (KIP-394). */
     static final short FIRST_WITH_KNOWN_IDS = 4;
 
     /** From this version of JoinGroup on, a static leader that returns can keep the assignment (KIP-814). */
     private static final short FIRST_WITH_SKIPPED_ASSIGNMENT = 9;
-
-    private final GroupRules rules;
-    private final Rebalances rebalances;
-
-    Joins(GroupRules rules, Rebalances rebalances) {
-        this.rules = rules;
-        this.rebalances = rebalances;
-    }
 
     /** Checks the request without its group; NONE if it is valid. */
     Errors refusal(JoinGroupRequestData join) {

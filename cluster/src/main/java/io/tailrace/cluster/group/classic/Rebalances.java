@@ -20,19 +20,13 @@ import org.apache.kafka.common.protocol.Errors;
  * joined, the phase starts again, so that a group of static members keeps them. The first rebalance of an empty group
  * waits for a fixed time, and longer if more members join, so that members that start together get one generation.
  */
-final class Rebalances {
+record Rebalances(GroupRules rules) {
 
     /**
      * How long a new member may wait in its first rebalance. It sends no heartbeats while its JoinGroup waits, so the
      * broker does not notice if it is gone. Kafka has the same time.
      */
     static final long FRESH_MEMBER_TIMEOUT_MS = 5 * 60 * 1000L;
-
-    private final GroupRules rules;
-
-    Rebalances(GroupRules rules) {
-        this.rules = rules;
-    }
 
     /** Begins a rebalance, or continues the one that runs. */
     void rebalance(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {

@@ -45,28 +45,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Members do not wait for each other: each one joins again until it has its target assignment. A member is removed if it does not join within
  * its rebalance timeout, or does not send SyncGroup after it joined.
  */
-final class ClassicMembers {
+record ClassicMembers(ConsumerRules rules, GroupTable groups, TopicCounts topics, ConsumerRebalance rebalance, Migration migration) {
 
     private static final String PROTOCOL_TYPE = "consumer";
-
-    private final ConsumerRules rules;
-    private final GroupTable groups;
-    private final TopicCounts topics;
-    private final ConsumerRebalance rebalance;
-    private final Migration migration;
-
-    ClassicMembers(
-            ConsumerRules rules,
-            GroupTable groups,
-            TopicCounts topics,
-            ConsumerRebalance rebalance,
-            Migration migration) {
-        this.rules = rules;
-        this.groups = groups;
-        this.topics = topics;
-        this.rebalance = rebalance;
-        this.migration = migration;
-    }
 
     static boolean serves(GroupRequest request) {
         return request instanceof MemberDisconnected || request instanceof KafkaRequest it && it.isClassic();

@@ -10,16 +10,10 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
 
 /** Describes consumer groups for ConsumerGroupDescribe. Assignments leave out deleted topics. */
-final class ConsumerDescriptions {
+record ConsumerDescriptions(TopicCounts topics) {
 
     private static final byte CLASSIC_MEMBER = 0;
     private static final byte CONSUMER_MEMBER = 1;
-
-    private final TopicCounts topics;
-
-    ConsumerDescriptions(TopicCounts topics) {
-        this.topics = topics;
-    }
 
     DescribedGroup describe(ConsumerGroup group) {
         return new DescribedGroup()

@@ -31,19 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A heartbeat takes the group through its {@link ConsumerRebalance}. The response has the member's assignment only if that changed, or if the member
  * sent all its fields. A heartbeat without news costs a few comparisons.
  */
-final class ConsumerHeartbeats {
-
-    private final GroupTable groups;
-    private final ConsumerRebalance rebalance;
-    private final Migration migration;
-    private final MemberChecks members;
-
-    ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migration migration, MemberChecks members) {
-        this.groups = groups;
-        this.rebalance = rebalance;
-        this.migration = migration;
-        this.members = members;
-    }
+record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migration migration, MemberChecks members) {
 
     ConsumerGroupHeartbeatResponseData handle(
             ConsumerGroupHeartbeatRequestData request, Client client, Turn<GroupAnswer, GroupFollowUp> turn) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Records apply as they are written, so each step decides on what the one before has made. The group moves by its members' requests
  * alone: a member that left raises the group epoch, and the next heartbeat makes the new target assignment.
  */
-final class ConsumerRebalance {
+record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts topics, Migration migration) {
 
     /** For members of another broker that recorded none: the default of {@code max.poll.interval.ms}. */
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
@@ -43,18 +43,6 @@ final class ConsumerRebalance {
     private static final int LEAST_MS_PER_MEMBER = 2;
 
     private static final int SPREAD_STEPS = 64;
-
-    private final ConsumerRules rules;
-    private final GroupTable groups;
-    private final TopicCounts topics;
-    private final Migration migration;
-
-    ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts topics, Migration migration) {
-        this.rules = rules;
-        this.groups = groups;
-        this.topics = topics;
-        this.migration = migration;
-    }
 
     private ConsumerGroup group(String groupId) {
         return groups.find(groupId, ConsumerGroup.class).orElseThrow();

@@ -38,24 +38,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Members give nothing back before another has it: a partition may have several readers.
  */
-final class ShareHeartbeats {
+record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, MemberChecks members) {
 
     /** Where a group begins in a partition that its topic did not have before: at the very first record. */
     private static final long FROM_THE_FIRST = 0;
 
     private static final long UNDECIDED = -1;
-
-    private final ShareRules rules;
-    private final GroupTable groups;
-    private final TopicCounts topics;
-    private final MemberChecks members;
-
-    ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, MemberChecks members) {
-        this.rules = rules;
-        this.groups = groups;
-        this.topics = topics;
-        this.members = members;
-    }
 
     Beaten decide(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
         Refusal refusal = refusal(beat);

@@ -12,15 +12,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /** Which instance has which part of the state of an application: for interactive queries between instances. */
-final class EndpointMap {
+record EndpointMap(TopicCounts topics) {
 
     private static final Endpoints NOBODY = new Endpoints(0, List.of());
-
-    private final TopicCounts topics;
-
-    EndpointMap(TopicCounts topics) {
-        this.topics = topics;
-    }
 
     Endpoints of(StreamsGroup group) {
         Endpoints known = group.soft().endpoints();

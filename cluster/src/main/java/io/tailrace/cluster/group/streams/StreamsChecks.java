@@ -16,13 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** The reasons to reject a heartbeat, beside those that {@link MemberChecks} has for all kinds of groups. */
-final class StreamsChecks {
-
-    private final MemberChecks members;
-
-    StreamsChecks(MemberChecks members) {
-        this.members = members;
-    }
+record StreamsChecks(MemberChecks members) {
 
     /** What is wrong with the request by itself. */
     static @Nullable Refusal malformed(Heartbeat beat) {

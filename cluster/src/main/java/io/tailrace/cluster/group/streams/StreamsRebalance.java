@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Records apply as they are written, so each step decides on what the one before has made. The group moves by its members' heartbeats
  * alone.
  */
-final class StreamsRebalance {
+record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topics) {
 
     /** A member that comes before the first assignment is in epoch 1; so the first assignment has another. */
     private static final int FIRST_EPOCH = 2;
@@ -47,16 +47,6 @@ final class StreamsRebalance {
     private static final int LEAST_INTERVAL_MS = 100;
     /** So that no group, however large, makes more than 500 heartbeats a second. */
     private static final int LEAST_MS_PER_MEMBER = 2;
-
-    private final StreamsRules rules;
-    private final GroupTable groups;
-    private final TopicCounts topics;
-
-    StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topics) {
-        this.rules = rules;
-        this.groups = groups;
-        this.topics = topics;
-    }
 
     /** What the group's topology comes to among the topics that there are now. */
     TopicPlan plan(StreamsGroup group) {

@@ -8,13 +8,7 @@ import io.vertx.core.eventbus.MessageCodec;
  * Hands a local message over as the instance it is. There is one codec per address family; a family that also travels between nodes gets a
  * codec of its own with a binary form.
  */
-final class LocalCodec implements MessageCodec<Call<?>, Call<?>> {
-
-    private final String family;
-
-    LocalCodec(String family) {
-        this.family = family;
-    }
+record LocalCodec(String family) implements MessageCodec<Call<?>, Call<?>> {
 
     @Override
     public void encodeToWire(Buffer buffer, Call<?> call) {

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>On the context of the controller.
  */
-final class QuorumChange {
+record QuorumChange(int nodeId, MetadataLog log) {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumChange.class);
     private static final long RETRY_MS = 200;
@@ -38,14 +38,6 @@ final class QuorumChange {
          * @param again whether it was tried before, and may have been done
          */
         Future<T> in(QuorumView quorum, boolean again);
-    }
-
-    private final int nodeId;
-    private final MetadataLog log;
-
-    QuorumChange(int nodeId, MetadataLog log) {
-        this.nodeId = nodeId;
-        this.log = log;
     }
 
     /**

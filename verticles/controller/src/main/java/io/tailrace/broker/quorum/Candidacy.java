@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Safety does not depend on it: whoever has not all that was committed is not elected.
  */
-final class Candidacy {
+record Candidacy(RaftServer server, Voters voters) {
 
     /** An election takes some ten milliseconds: the next one stands if it came to nothing by then. */
     private static final long TURN_MS = 150;
@@ -48,14 +48,6 @@ final class Candidacy {
         private Prospect and(Prospect other) {
             return new Prospect(votes + other.votes, ahead + other.ahead);
         }
-    }
-
-    private final RaftServer server;
-    private final Voters voters;
-
-    Candidacy(RaftServer server, Voters voters) {
-        this.server = server;
-        this.voters = voters;
     }
 
     /** Asks the others, which changes nothing. Who says nothing within {@code patienceMs} is not waited for. */

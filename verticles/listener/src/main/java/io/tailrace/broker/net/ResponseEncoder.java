@@ -16,20 +16,10 @@ import org.apache.kafka.common.requests.AbstractRequest;
  *
  * <p>Everything but records goes into one pooled direct buffer of the right size; {@link SlicedRecords} stay where they are and are woven in.
  */
-final class ResponseEncoder {
+record ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemory memory) {
 
     private static final int LENGTH_BYTES = 4;
     private static final int CORRELATION_BYTES = 4;
-
-    private final ByteBufAllocator allocator;
-    private final FileParts files;
-    private final ResponseMemory memory;
-
-    ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemory memory) {
-        this.allocator = allocator;
-        this.files = files;
-        this.memory = memory;
-    }
 
     /**
      * The frame that answers {@code request}; the caller owns it, and with it the records inside.

@@ -8,15 +8,7 @@ import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** Lets kafka-clients' generated writers write to a Netty buffer. */
-final class ResponseWriter implements Writable {
-
-    private final ByteBuf out;
-    private final EncodedResponse response;
-
-    ResponseWriter(ByteBuf out, EncodedResponse response) {
-        this.out = out;
-        this.response = response;
-    }
+record ResponseWriter(ByteBuf out, EncodedResponse response) implements Writable {
 
     @Override
     public void writeByte(byte value) {

@@ -37,32 +37,10 @@ import org.apache.kafka.common.record.internal.Record;
  *
  * <p>File reads and decoding run on a worker thread; parts are handed over on the context.
  */
-final class CoordinatorLoader {
+record CoordinatorLoader(Bus bus, Context context, CoordinatorRecordCodec codec, PartitionKey partition, int leaderEpoch, Consumer<List<CoordinatorEvent.Entry>> part) {
 
     private static final int PART_BYTES = 1 << 20;
     private static final long WAIT_MS = 10_000;
-
-    private final Bus bus;
-    private final Context context;
-    private final CoordinatorRecordCodec codec;
-    private final PartitionKey partition;
-    private final int leaderEpoch;
-    private final Consumer<List<CoordinatorEvent.Entry>> part;
-
-    CoordinatorLoader(
-            Bus bus,
-            Context context,
-            CoordinatorRecordCodec codec,
-            PartitionKey partition,
-            int leaderEpoch,
-            Consumer<List<CoordinatorEvent.Entry>> part) {
-        this.bus = bus;
-        this.context = context;
-        this.codec = codec;
-        this.partition = partition;
-        this.leaderEpoch = leaderEpoch;
-        this.part = part;
-    }
 
     /** Reads all; completes with NONE or with why it could not. Never fails. */
     Future<Errors> load() {

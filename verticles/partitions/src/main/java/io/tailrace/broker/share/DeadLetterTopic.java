@@ -15,17 +15,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** Where the dead letters of one partition go. */
-final class DeadLetterTopic {
+record DeadLetterTopic(ShareSurroundings around, PartitionKey source) {
 
     private static final long TIMEOUT_MS = 10_000;
-
-    private final ShareSurroundings around;
-    private final PartitionKey source;
-
-    DeadLetterTopic(ShareSurroundings around, PartitionKey source) {
-        this.around = around;
-        this.source = source;
-    }
 
     /** Finds a topic that takes dead letters, or creates it where that is allowed. Fails with what is to be done about it. */
     Future<TopicImage> find(String name) {

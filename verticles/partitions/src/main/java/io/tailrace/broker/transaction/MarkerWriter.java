@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Tells the partitions of a transaction how it ended, wherever they are led, for as long as it takes: the outcome is decided, and consumers wait behind
  * each partition that does not know.
  */
-final class MarkerWriter {
+record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers here, NodeApis nodes) {
 
     /** The first version that tells whether the marker's epoch is its own. */
     private static final short VERSION = 2;
@@ -40,20 +40,6 @@ final class MarkerWriter {
     private static final byte OWN_EPOCH = 2;
 
     private static final long AGAIN_MS = 50;
-
-    private final Vertx vertx;
-    private final MetadataView metadata;
-    private final int nodeId;
-    private final LocalMarkers here;
-    private final NodeApis nodes;
-
-    MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers here, NodeApis nodes) {
-        this.vertx = vertx;
-        this.metadata = metadata;
-        this.nodeId = nodeId;
-        this.here = here;
-        this.nodes = nodes;
-    }
 
     /**
      * Writes the markers.
