@@ -130,9 +130,9 @@ public final class Consumer<K, V> {
                         reader.cancel();
                         lifecycle.ended(reader);
                     }));
-            return new OneByOne<>(portions.map(portion -> Lazily.concat(
+            return new OneByOne<>(portions.map(portion -> LazyIterators.concat(
                     portion,
-                    some -> Lazily.map(
+                    some -> LazyIterators.map(
                             some.all(),
                             record -> steering == null
                                             || steering.wants(some.origin().partition())
@@ -179,9 +179,9 @@ public final class Consumer<K, V> {
 
     /** With null for what is skipped, or not this member's any more. */
     private Iterator<@Nullable Delivery<K, V>> deliveries(GroupMember member, List<GroupMember.Delivered> portion) {
-        return Lazily.concat(
+        return LazyIterators.concat(
                 portion,
-                some -> Lazily.map(
+                some -> LazyIterators.map(
                         some.records().all(), record -> some.ledger().begin() ? delivery(member, some, record) : null));
     }
 
@@ -207,7 +207,7 @@ public final class Consumer<K, V> {
                             caller, () -> lifecycle.open(member, caller).map(open -> begun(member::join)), member::next)
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))))
-                    .map(portion -> Lazily.map(portion, this::shared)));
+                    .map(portion -> LazyIterators.map(portion, this::shared)));
         });
     }
 

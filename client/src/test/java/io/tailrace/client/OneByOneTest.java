@@ -22,7 +22,7 @@ class OneByOneTest {
     }
 
     private static OneByOne<Integer> of(Multi<List<Integer>> portions) {
-        return new OneByOne<>(portions.map(portion -> Lazily.map(portion, OneByOneTest::make)));
+        return new OneByOne<>(portions.map(portion -> LazyIterators.map(portion, OneByOneTest::make)));
     }
 
     @Test
@@ -47,7 +47,7 @@ class OneByOneTest {
         AtomicInteger cancelled = new AtomicInteger();
         new OneByOne<>(Multi.createBy()
                         .repeating()
-                        .supplier(() -> Lazily.map(List.of(1, 0, 2), number -> 10 / number))
+                        .supplier(() -> LazyIterators.map(List.of(1, 0, 2), number -> 10 / number))
                         .indefinitely()
                         .onCancellation()
                         .invoke(cancelled::incrementAndGet))

@@ -144,7 +144,7 @@ final class BrokerApis {
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(
                 apis,
-                () -> NodeFeatures.told(view.image()),
+                () -> NodeFeatures.advertised(view.image()),
                 () -> new NodeIdentity(view.image().clusterId(), nodeId),
                 connectionId -> {
                     connections.closed(connectionId);

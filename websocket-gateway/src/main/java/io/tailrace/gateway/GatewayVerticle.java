@@ -11,8 +11,8 @@ import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
+import io.tailrace.gateway.stream.EventLoopServices;
 import io.tailrace.gateway.stream.Growth;
-import io.tailrace.gateway.stream.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
@@ -62,7 +62,7 @@ public final class GatewayVerticle extends VerticleBase {
         return pool.executeBlocking(Assets::load).compose(assets -> {
             Later later = later();
             LogReads reads = new LogReads(ports.logs(), ports.metadata(), pool, later);
-            Loop loop = new Loop(
+            EventLoopServices loop = new EventLoopServices(
                     vertx,
                     reads,
                     new LogSearch(ports.logs(), pool),

@@ -72,7 +72,7 @@ public final class Bench {
         try {
             for (Workload workload : starting) {
                 rounds.run(targets, workload);
-                follower.found(new Result(comparison, rounds.told()));
+                follower.found(new Result(comparison, rounds.summary()));
             }
             if (!serving.isEmpty()) {
                 List<Target> served = running.targets();
@@ -82,13 +82,13 @@ public final class Bench {
                 }
                 for (Workload workload : possible) {
                     rounds.run(served, workload);
-                    follower.found(new Result(comparison, rounds.told()));
+                    follower.found(new Result(comparison, rounds.summary()));
                 }
             }
         } finally {
             progress.close();
         }
-        return new Result(comparison, rounds.told());
+        return new Result(comparison, rounds.summary());
     }
 
     /** Replication is measured only where there is somebody to replicate to, start-up only where every target can be started by us. */

@@ -112,7 +112,7 @@ final class BenchRounds {
     }
 
     /** What became of the rounds, in a sentence or two. */
-    String told() {
+    String summary() {
         StringBuilder told = new StringBuilder()
                 .append(rules.rounds())
                 .append(" of each workload on each broker, in turn; ")

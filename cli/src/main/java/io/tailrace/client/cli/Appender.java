@@ -2,8 +2,8 @@
 package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.wire.Retry;
-import io.tailrace.client.cli.wire.Trouble;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +43,7 @@ final class Appender {
     private int bytes;
     private int common;
     private long written;
-    private @Nullable Trouble rejected;
+    private @Nullable CommandException rejected;
 
     Appender(Cluster cluster, MetadataResponseTopic topic) {
         this.cluster = cluster;
@@ -54,7 +54,7 @@ final class Appender {
             InitProducerIdResponseData answer = cluster.any(
                     new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(Integer.MAX_VALUE),
                     new InitProducerIdResponseData());
-            Trouble.check("topic " + topic.name(), answer.errorCode(), null);
+            CommandException.check("topic " + topic.name(), answer.errorCode(), null);
             return answer;
         });
     }
@@ -70,7 +70,8 @@ final class Appender {
 
     void add(SimpleRecord record, int partition) {
         if (partition < 0 || partition >= partitions) {
-            throw new Trouble("topic " + topic + " has partitions 0 to " + (partitions - 1) + ", not " + partition);
+            throw new CommandException(
+                    "topic " + topic + " has partitions 0 to " + (partitions - 1) + ", not " + partition);
         }
         batches.computeIfAbsent(partition, first -> new ArrayList<>()).add(record);
         bytes += size(record);
@@ -115,13 +116,14 @@ final class Appender {
     /** Sends what is not acknowledged; fails with a reason that may pass if something is left. */
     private void attempt() {
         Map<Integer, List<Integer>> leaders = new TreeMap<>();
-        List<Trouble> troubles = new ArrayList<>();
+        List<CommandException> troubles = new ArrayList<>();
         MetadataResponseTopic now = Topics.known(cluster, topic);
         common = any(now);
         for (MetadataResponsePartition partition : now.partitions()) {
             if (batches.containsKey(partition.partitionIndex())) {
                 collect(troubles, () -> {
-                    Trouble.check(topic + ", partition " + partition.partitionIndex(), partition.errorCode(), null);
+                    CommandException.check(
+                            topic + ", partition " + partition.partitionIndex(), partition.errorCode(), null);
                     leaders.computeIfAbsent(partition.leaderId(), first -> new ArrayList<>())
                             .add(partition.partitionIndex());
                 });
@@ -145,10 +147,10 @@ final class Appender {
     }
 
     /** One partition that fails does not keep records from the others. */
-    private static void collect(List<Trouble> troubles, Runnable work) {
+    private static void collect(List<CommandException> troubles, Runnable work) {
         try {
             work.run();
-        } catch (Trouble trouble) {
+        } catch (CommandException trouble) {
             troubles.add(trouble);
         }
     }
@@ -184,7 +186,7 @@ final class Appender {
                     int size = size(sent.get(0));
                     reject(
                             partition,
-                            new Trouble("a record of " + size + " bytes is larger than topic " + topic
+                            new CommandException("a record of " + size + " bytes is larger than topic " + topic
                                     + " takes; to allow it: tailrace topics alter " + topic
                                     + " --config max.message.bytes=" + 2 * size));
                 } else {
@@ -192,7 +194,8 @@ final class Appender {
                 }
             }
             default -> {
-                Trouble trouble = Trouble.refused("topic " + topic, answer.errorCode(), answer.errorMessage());
+                CommandException trouble =
+                        CommandException.refused("topic " + topic, answer.errorCode(), answer.errorMessage());
                 if (trouble.isPassing()) {
                     throw trouble;
                 }
@@ -202,7 +205,7 @@ final class Appender {
     }
 
     /** Sends nothing more to the partition; {@link #send} fails when the others have their records. */
-    private void reject(int partition, Trouble reason) {
+    private void reject(int partition, CommandException reason) {
         batches.remove(partition);
         rejected = rejected == null ? reason : rejected;
     }

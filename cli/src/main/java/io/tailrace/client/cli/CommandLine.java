@@ -2,7 +2,7 @@
 package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.DidYouMean;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.ArgumentFiles;
 import io.tailrace.client.cli.words.Help;
 import io.tailrace.client.cli.words.MisuseException;
@@ -71,7 +71,7 @@ public record CommandLine(
             case "quotas", "quota" -> QuotaCommands.verbs();
             case "reassignments" -> Reassignments.verbs();
             case "profiles", "profile" -> Profiles.verbs();
-            case "completion" -> Shells.verbs();
+            case "completion" -> CompletionCommand.verbs();
             case "demo" -> Demo.verbs();
             default -> List.of();
         };
@@ -89,7 +89,7 @@ public record CommandLine(
             return run(namesFile ? ArgumentFiles.expand(words) : words);
         } catch (MisuseException | IllegalArgumentException misuse) {
             return OptionalInt.of(fail(MISUSED, misuse.getMessage() + hint(typed)));
-        } catch (Trouble | KafkaException trouble) {
+        } catch (CommandException | KafkaException trouble) {
             return OptionalInt.of(fail(FAILED, said(trouble)));
         } catch (UncheckedIOException failure) {
             return OptionalInt.of(fail(FAILED, said(Objects.requireNonNullElse(failure.getCause(), failure))));

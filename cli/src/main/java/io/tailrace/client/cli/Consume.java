@@ -3,7 +3,7 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
@@ -124,7 +124,7 @@ final class Consume {
             try {
                 isThere = Topics.exists(cluster, topic);
                 outage.answered();
-            } catch (Trouble trouble) {
+            } catch (CommandException trouble) {
                 outage.pause(trouble);
             }
         }

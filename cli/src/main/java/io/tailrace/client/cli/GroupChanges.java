@@ -4,7 +4,7 @@ package io.tailrace.client.cli;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
@@ -67,7 +67,7 @@ final class GroupChanges {
                     call.has("--topic") ? partitions(cluster, call.all("--topic")) : List.copyOf(committed.keySet());
             if (partitions.isEmpty()) {
                 Groups.known(cluster, group);
-                throw new Trouble("group " + group + " has read nothing yet; name a topic with --topic");
+                throw new CommandException("group " + group + " has read nothing yet; name a topic with --topic");
             }
             Map<TopicPartition, Long> next = new TreeMap<>(Groups.BY_NAME);
             next.putAll(Offsets.named(cluster, partitions, to, committed));
@@ -101,10 +101,10 @@ final class GroupChanges {
                 .forEach(partition -> {
                     if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()
                             || partition.errorCode() == Errors.STALE_MEMBER_EPOCH.code()) {
-                        throw new Trouble(
+                        throw new CommandException(
                                 "group " + group + " has members, which would go on where they are; stop them first");
                     }
-                    Trouble.check("group " + group, partition.errorCode(), null);
+                    CommandException.check("group " + group, partition.errorCode(), null);
                 }));
     }
 
@@ -123,7 +123,8 @@ final class GroupChanges {
             }
             long number = TypedCommand.number("the partition in " + one, one.substring(colon + 1));
             if (number < 0 || number >= count) {
-                throw new Trouble("topic " + topic + " has partitions 0 to " + (count - 1) + ", not " + number);
+                throw new CommandException(
+                        "topic " + topic + " has partitions 0 to " + (count - 1) + ", not " + number);
             }
             partitions.add(new TopicPartition(topic, (int) number));
         }
@@ -132,12 +133,12 @@ final class GroupChanges {
 
     private static int delete(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
-            Trouble first = null;
+            CommandException first = null;
             for (String group : call.words()) {
                 try {
                     delete(cluster, group);
                     CommandOutput.say(call, "deleted group " + group);
-                } catch (Trouble trouble) {
+                } catch (CommandException trouble) {
                     first = first == null ? trouble : first;
                 }
             }
@@ -158,7 +159,7 @@ final class GroupChanges {
                     if (result.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()) {
                         throw Groups.missing(cluster, group);
                     }
-                    Trouble.check("group " + group, result.errorCode(), result.errorMessage());
+                    CommandException.check("group " + group, result.errorCode(), result.errorMessage());
                 });
     }
 
@@ -177,9 +178,9 @@ final class GroupChanges {
             if (answer.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()) {
                 throw Groups.missing(cluster, group);
             }
-            Trouble.check("group " + group, answer.errorCode(), null);
+            CommandException.check("group " + group, answer.errorCode(), null);
             answer.topics().forEach(topic -> topic.partitions()
-                    .forEach(partition -> Trouble.check(
+                    .forEach(partition -> CommandException.check(
                             topic.name() + ", partition " + partition.partitionIndex(), partition.errorCode(), null)));
             return CommandOutput.say(call, "group " + group + " has no offsets in " + String.join(", ", call.words(1)));
         }

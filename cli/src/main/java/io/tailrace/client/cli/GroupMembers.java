@@ -2,7 +2,7 @@
 package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +41,7 @@ record GroupMembers(String name, String state, int members, Map<TopicPartition, 
                             new ConsumerGroupDescribeResponseData())
                     .groups()
                     .forEach(group -> {
-                        Trouble.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
+                        CommandException.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
                         Map<TopicPartition, String> owners = new HashMap<>();
                         group.members().forEach(member -> member.assignment()
                                 .topicPartitions()
@@ -60,7 +60,7 @@ record GroupMembers(String name, String state, int members, Map<TopicPartition, 
             cluster.node(node, new DescribeGroupsRequestData().setGroups(classic), new DescribeGroupsResponseData())
                     .groups()
                     .forEach(group -> {
-                        Trouble.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
+                        CommandException.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
                         Map<TopicPartition, String> owners = new HashMap<>();
                         group.members().forEach(member -> assigned(member.memberAssignment())
                                 .forEach(partition -> owners.put(partition, member.clientId() + member.clientHost())));

@@ -5,8 +5,8 @@ import io.tailrace.client.cli.text.DidYouMean;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.wire.Retry;
-import io.tailrace.client.cli.wire.Trouble;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ final class Groups {
         ListGroupsResponseData answer = Retry.with(() -> {
             ListGroupsResponseData groups =
                     cluster.node(node, new ListGroupsRequestData(), new ListGroupsResponseData());
-            Trouble.check("groups of node " + node, groups.errorCode(), null);
+            CommandException.check("groups of node " + node, groups.errorCode(), null);
             return groups;
         });
         return answer.groups().stream()
@@ -128,7 +128,7 @@ final class Groups {
                         .toList());
         Map<String, Map<TopicPartition, Long>> committed = new HashMap<>();
         cluster.node(node, request, new OffsetFetchResponseData()).groups().forEach(group -> {
-            Trouble.check("group " + group.groupId(), group.errorCode(), null);
+            CommandException.check("group " + group.groupId(), group.errorCode(), null);
             Map<TopicPartition, Long> offsets = new HashMap<>();
             group.topics().forEach(topic -> topic.partitions().forEach(partition -> {
                 if (partition.committedOffset() >= 0) {
@@ -161,13 +161,14 @@ final class Groups {
     }
 
     /** Why nothing can be done to the offsets of this group. */
-    static Trouble missing(Cluster cluster, String name) {
+    static CommandException missing(Cluster cluster, String name) {
         List<String> names = new ArrayList<>();
         cluster.nodes().forEach(node -> listed(cluster, node).forEach(group -> names.add(group.groupId())));
         if (names.contains(name)) {
-            return new Trouble(name + " is a share group: kafka-share-groups.sh moves it, and deletes its offsets");
+            return new CommandException(
+                    name + " is a share group: kafka-share-groups.sh moves it, and deletes its offsets");
         }
-        return new Trouble(
+        return new CommandException(
                 "there is no group " + name + DidYouMean.question(name, names) + " (tailrace groups lists them)");
     }
 

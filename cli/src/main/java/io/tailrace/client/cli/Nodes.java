@@ -4,7 +4,7 @@ package io.tailrace.client.cli;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Address;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import java.util.List;
@@ -74,7 +74,7 @@ final class Nodes {
                             new DescribeClusterRequestData().setIncludeFencedBrokers(true),
                             new DescribeClusterResponseData())
                     .brokers());
-        } catch (Trouble trouble) {
+        } catch (CommandException trouble) {
             if (trouble.getCause() instanceof UnsupportedVersionException) {
                 return List.of();
             }

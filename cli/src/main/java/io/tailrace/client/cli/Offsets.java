@@ -3,8 +3,8 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.wire.Retry;
-import io.tailrace.client.cli.wire.Trouble;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -94,7 +94,7 @@ final class Offsets {
     static Map<TopicPartition, Long> available(Cluster cluster, Collection<TopicPartition> partitions, long moment) {
         try {
             return Retry.with(ELECTION_MS, () -> ask(cluster, partitions, moment, READ_UNCOMMITTED, Offsets::fail));
-        } catch (Trouble lasting) {
+        } catch (CommandException lasting) {
             return ask(cluster, partitions, moment, READ_UNCOMMITTED, trouble -> {
                 if (!trouble.isPassing()) {
                     throw trouble;
@@ -103,7 +103,7 @@ final class Offsets {
         }
     }
 
-    private static void fail(Trouble trouble) {
+    private static void fail(CommandException trouble) {
         throw trouble;
     }
 
@@ -112,7 +112,7 @@ final class Offsets {
             Collection<TopicPartition> partitions,
             long moment,
             byte isolation,
-            Consumer<Trouble> unknown) {
+            Consumer<CommandException> unknown) {
         Map<TopicPartition, Long> found = new HashMap<>();
         leaders(cluster, partitions).forEach((leader, mine) -> {
             ListOffsetsRequestData request =
@@ -134,10 +134,11 @@ final class Offsets {
                                         new TopicPartition(topic.name(), partition.partitionIndex()),
                                         partition.offset());
                             } else {
-                                unknown.accept(Trouble.refused("topic " + topic.name(), partition.errorCode(), null));
+                                unknown.accept(
+                                        CommandException.refused("topic " + topic.name(), partition.errorCode(), null));
                             }
                         }));
-            } catch (Trouble unreachable) {
+            } catch (CommandException unreachable) {
                 unknown.accept(unreachable);
             }
         });
@@ -149,7 +150,8 @@ final class Offsets {
         List<TopicPartition> missing = new ArrayList<>(wanted);
         missing.removeAll(found);
         if (!missing.isEmpty()) {
-            throw new Trouble(withoutLeader(missing) + ", so nothing is changed; start its node, or name the others");
+            throw new CommandException(
+                    withoutLeader(missing) + ", so nothing is changed; start its node, or name the others");
         }
     }
 
@@ -172,7 +174,7 @@ final class Offsets {
         Map<Integer, List<TopicPartition>> leaders = new TreeMap<>();
         for (MetadataResponseTopic topic : cluster.topics(topics).topics()) {
             if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
-                Trouble.check("topic " + topic.name(), topic.errorCode(), null);
+                CommandException.check("topic " + topic.name(), topic.errorCode(), null);
             }
             topic.partitions().forEach(partition -> {
                 TopicPartition it = new TopicPartition(topic.name(), partition.partitionIndex());

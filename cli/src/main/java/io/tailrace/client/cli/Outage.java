@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli;
 
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -19,7 +19,7 @@ final class Outage {
     }
 
     /** Returns after a pause if a retry may succeed; throws {@code trouble} if not, or if no broker has answered for too long. */
-    void pause(Trouble trouble) {
+    void pause(CommandException trouble) {
         boolean mayPass = trouble.isPassing() || trouble.getCause() instanceof IOException;
         if (!mayPass || lastAnswerNs == Long.MIN_VALUE || System.nanoTime() - lastAnswerNs > LONGEST_NS) {
             throw trouble;

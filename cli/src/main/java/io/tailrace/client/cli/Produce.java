@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.client.cli.text.Escapes;
 import io.tailrace.client.cli.text.Lines;
 import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.wire.Retry;
-import io.tailrace.client.cli.wire.Trouble;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
@@ -95,10 +95,10 @@ final class Produce {
                     }
                 }
                 target.send();
-            } catch (Trouble trouble) {
+            } catch (CommandException trouble) {
                 throw target.written() == 0
                         ? trouble
-                        : new Trouble(
+                        : new CommandException(
                                 trouble.getMessage() + " (" + TopicEdits.count(target.written(), "record")
                                         + (target.written() == 1 ? " is" : " are") + " written)",
                                 trouble);
@@ -128,7 +128,7 @@ final class Produce {
             if (appender != null) {
                 appender.send();
             }
-            throw new Trouble(String.valueOf(unreadable.getMessage()), unreadable);
+            throw new CommandException(String.valueOf(unreadable.getMessage()), unreadable);
         }
     }
 
@@ -162,12 +162,12 @@ final class Produce {
         }
         Path file = Path.of(call.word(1));
         if (Files.isDirectory(file)) {
-            throw new Trouble(file + " is a directory; name a file");
+            throw new CommandException(file + " is a directory; name a file");
         }
         try {
             return Files.newInputStream(file);
         } catch (NoSuchFileException missing) {
-            throw new Trouble("there is no file " + file, missing);
+            throw new CommandException("there is no file " + file, missing);
         }
     }
 
@@ -177,12 +177,12 @@ final class Produce {
             MetadataResponseTopic made = Retry.with(CREATION_MS, () -> {
                 MetadataResponseTopic topic =
                         cluster.topics(List.of(name), true).topics().find(name);
-                Trouble.check("topic " + name, topic.errorCode(), null);
+                CommandException.check("topic " + name, topic.errorCode(), null);
                 return topic;
             });
             call.err().println("created topic " + name);
             return made;
-        } catch (Trouble refused) {
+        } catch (CommandException refused) {
             MetadataResponseTopic last = cluster.topics(List.of(name)).topics().find(name);
             throw last.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
                     ? Topics.missing(cluster, name)

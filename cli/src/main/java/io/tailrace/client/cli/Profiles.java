@@ -3,7 +3,7 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.DidYouMean;
 import io.tailrace.client.cli.text.Table;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
@@ -118,8 +118,8 @@ final class Profiles {
         return CommandOutput.say(call, "forgot profile " + call.word(0));
     }
 
-    private static Trouble unknown(Path folder, String name) {
-        return new Trouble("there is no profile " + name + DidYouMean.question(name, names(folder))
+    private static CommandException unknown(Path folder, String name) {
+        return new CommandException("there is no profile " + name + DidYouMean.question(name, names(folder))
                 + "; make it with tailrace profiles set " + name + " --server HOST:PORT");
     }
 
@@ -143,7 +143,7 @@ final class Profiles {
         try {
             return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
         } catch (IOException unreadable) {
-            throw new Trouble("cannot read " + file + ": " + unreadable.getMessage(), unreadable);
+            throw new CommandException("cannot read " + file + ": " + unreadable.getMessage(), unreadable);
         }
     }
 
@@ -158,7 +158,7 @@ final class Profiles {
                     .sorted()
                     .toList();
         } catch (IOException unreadable) {
-            throw new Trouble("cannot read " + folder + ": " + unreadable.getMessage(), unreadable);
+            throw new CommandException("cannot read " + folder + ": " + unreadable.getMessage(), unreadable);
         }
     }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.tailrace.client.cli.text.Json;
 import io.tailrace.client.cli.text.Lines;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,9 +34,9 @@ final class PropertyFile {
             byte[] bytes = text.toByteArray();
             properties.load(new StringReader(Json.utf8(bytes).orElseGet(() -> new String(bytes, ISO_8859_1))));
         } catch (NoSuchFileException missing) {
-            throw new Trouble("there is no file " + file, missing);
+            throw new CommandException("there is no file " + file, missing);
         } catch (IOException | IllegalArgumentException unreadable) {
-            throw new Trouble("cannot read " + file + ": " + unreadable.getMessage(), unreadable);
+            throw new CommandException("cannot read " + file + ": " + unreadable.getMessage(), unreadable);
         }
         Map<String, String> read = new HashMap<>();
         properties.stringPropertyNames().forEach(name -> read.put(name, properties.getProperty(name)));

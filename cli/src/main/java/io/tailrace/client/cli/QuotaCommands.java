@@ -5,7 +5,7 @@ import io.tailrace.client.cli.text.Amount;
 import io.tailrace.client.cli.text.DidYouMean;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
@@ -72,7 +72,7 @@ final class QuotaCommands {
         DescribeClientQuotasResponseData answer = cluster.any(
                 new DescribeClientQuotasRequestData().setComponents(List.of()).setStrict(false),
                 new DescribeClientQuotasResponseData());
-        Trouble.check("quotas", answer.errorCode(), answer.errorMessage());
+        CommandException.check("quotas", answer.errorCode(), answer.errorMessage());
         return answer.entries() == null ? List.of() : answer.entries();
     }
 
@@ -119,7 +119,7 @@ final class QuotaCommands {
             }
         }
         if (changes.isEmpty()) {
-            throw new Trouble("there is no such limit; tailrace quotas lists them");
+            throw new CommandException("there is no such limit; tailrace quotas lists them");
         }
         return alter(call, entity, changes, "lifted");
     }
@@ -156,7 +156,8 @@ final class QuotaCommands {
                                             new EntryData().setEntity(who).setOps(changes))),
                             new AlterClientQuotasResponseData())
                     .entries()
-                    .forEach(entry -> Trouble.check("the quota of " + name, entry.errorCode(), entry.errorMessage()));
+                    .forEach(entry ->
+                            CommandException.check("the quota of " + name, entry.errorCode(), entry.errorMessage()));
         }
         return CommandOutput.say(
                 call,

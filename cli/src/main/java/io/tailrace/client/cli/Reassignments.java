@@ -3,7 +3,7 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ final class Reassignments {
             ListPartitionReassignmentsResponseData answer = cluster.any(
                     new ListPartitionReassignmentsRequestData().setTopics(null).setTimeoutMs(TIMEOUT_MS),
                     new ListPartitionReassignmentsResponseData());
-            Trouble.check("reassignments", answer.errorCode(), answer.errorMessage());
+            CommandException.check("reassignments", answer.errorCode(), answer.errorMessage());
             Map<TopicPartition, OngoingPartitionReassignment> moving = new TreeMap<>(Groups.BY_NAME);
             answer.topics().forEach(topic -> topic.partitions()
                     .forEach(partition ->
@@ -153,7 +153,7 @@ final class Reassignments {
                         }
                     }));
             if (moves.isEmpty()) {
-                throw new Trouble("nothing of " + String.join(", ", call.words()) + " moves");
+                throw new CommandException("nothing of " + String.join(", ", call.words()) + " moves");
             }
             alter(cluster, moves);
             return CommandOutput.say(call, TopicEdits.count(moves.size(), "partition") + " left where they were");
@@ -173,9 +173,9 @@ final class Reassignments {
                                 .toList())));
         AlterPartitionReassignmentsResponseData answer =
                 cluster.any(request, new AlterPartitionReassignmentsResponseData());
-        Trouble.check("reassignments", answer.errorCode(), answer.errorMessage());
+        CommandException.check("reassignments", answer.errorCode(), answer.errorMessage());
         answer.responses().forEach(topic -> topic.partitions()
-                .forEach(partition -> Trouble.check(
+                .forEach(partition -> CommandException.check(
                         topic.name() + ", partition " + partition.partitionIndex(),
                         partition.errorCode(),
                         partition.errorMessage())));

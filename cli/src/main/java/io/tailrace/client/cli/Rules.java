@@ -3,7 +3,7 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
@@ -156,7 +156,7 @@ final class Rules {
         try (Cluster cluster = Server.cluster(call)) {
             cluster.any(new CreateAclsRequestData().setCreations(rules), new CreateAclsResponseData())
                     .results()
-                    .forEach(result -> Trouble.check("the rule", result.errorCode(), result.errorMessage()));
+                    .forEach(result -> CommandException.check("the rule", result.errorCode(), result.errorMessage()));
         }
         Table table = table();
         rules.forEach(rule -> row(
@@ -185,7 +185,7 @@ final class Rules {
                                 .setOperation(filter.operation())
                                 .setPermissionType(filter.permissionType()),
                         new DescribeAclsResponseData());
-                Trouble.check("rules", answer.errorCode(), answer.errorMessage());
+                CommandException.check("rules", answer.errorCode(), answer.errorMessage());
                 answer.resources().forEach(resource -> resource.acls()
                         .forEach(rule -> row(
                                 table,
@@ -209,7 +209,7 @@ final class Rules {
                             new DeleteAclsResponseData())
                     .filterResults()
                     .forEach(result -> {
-                        Trouble.check("rules", result.errorCode(), result.errorMessage());
+                        CommandException.check("rules", result.errorCode(), result.errorMessage());
                         result.matchingAcls()
                                 .forEach(rule -> row(
                                         table,
@@ -223,7 +223,7 @@ final class Rules {
                     });
         }
         if (table.isEmpty()) {
-            throw new Trouble("no rule matches; tailrace rules lists them");
+            throw new CommandException("no rule matches; tailrace rules lists them");
         }
         return CommandOutput.print(call, table);
     }

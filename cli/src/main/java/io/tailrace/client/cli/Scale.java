@@ -2,8 +2,8 @@
 package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.wire.Retry;
-import io.tailrace.client.cli.wire.Trouble;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
@@ -76,7 +76,8 @@ final class Scale {
                                 .filter(it -> !nodes.contains(it))
                                 .findFirst()
                                 .ifPresent(unknown -> {
-                                    throw new Trouble("there is no node " + unknown + "; tailrace nodes lists them");
+                                    throw new CommandException(
+                                            "there is no node " + unknown + "; tailrace nodes lists them");
                                 });
                         return empty(call, cluster, leaving);
                     }
@@ -127,7 +128,7 @@ final class Scale {
 
     private static int empty(TypedCommand call, Cluster cluster, Set<Integer> leaving) {
         if (leaving.containsAll(cluster.nodes())) {
-            throw new Trouble("at least one node must stay");
+            throw new CommandException("at least one node must stay");
         }
         mark(cluster, leaving, LEAVING);
         long all = replicas(cluster, leaving);
@@ -168,7 +169,7 @@ final class Scale {
                                 .setPartitions(
                                         List.of(new DescribeQuorumRequestData.PartitionData().setPartitionIndex(0))))),
                 new DescribeQuorumResponseData());
-        Trouble.check("metadata log", answer.errorCode(), answer.errorMessage());
+        CommandException.check("metadata log", answer.errorCode(), answer.errorMessage());
         Set<Integer> voters = new HashSet<>();
         answer.topics().forEach(topic -> topic.partitions()
                 .forEach(partition -> partition.currentVoters().forEach(voter -> voters.add(voter.replicaId()))));
@@ -208,7 +209,8 @@ final class Scale {
         Retry.with(PATIENCE_MS, () -> {
             cluster.any(request, new IncrementalAlterConfigsResponseData())
                     .responses()
-                    .forEach(it -> Trouble.check("node " + it.resourceName(), it.errorCode(), it.errorMessage()));
+                    .forEach(it ->
+                            CommandException.check("node " + it.resourceName(), it.errorCode(), it.errorMessage()));
             return true;
         });
     }

@@ -2,7 +2,7 @@
 package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +44,7 @@ final class ShareGroups {
                         new ShareGroupDescribeResponseData())
                 .groups()
                 .forEach(group -> {
-                    Trouble.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
+                    CommandException.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
                     Map<TopicPartition, String> owners = new HashMap<>();
                     group.members().forEach(member -> member.assignment()
                             .topicPartitions()
@@ -74,7 +74,7 @@ final class ShareGroups {
         cluster.node(node, request, new DescribeShareGroupOffsetsResponseData())
                 .groups()
                 .forEach(group -> {
-                    Trouble.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
+                    CommandException.check("group " + group.groupId(), group.errorCode(), group.errorMessage());
                     Map<TopicPartition, Progress> partitions = new HashMap<>();
                     group.topics().forEach(topic -> topic.partitions()
                             .forEach(partition -> partitions.put(

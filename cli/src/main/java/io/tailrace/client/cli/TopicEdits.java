@@ -5,7 +5,7 @@ import io.tailrace.client.cli.text.Amount;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
@@ -102,13 +102,14 @@ final class TopicEdits {
         }
         try (Cluster cluster = Server.cluster(call)) {
             Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "CREATED");
-            Trouble first = null;
+            CommandException first = null;
             for (CreatableTopicResult result :
                     cluster.any(request, new CreateTopicsResponseData()).topics()) {
                 boolean isThere = result.errorCode() == Errors.TOPIC_ALREADY_EXISTS.code();
                 if (result.errorCode() != 0 && !(isThere && call.has("--if-not-exists"))) {
                     first = first == null
-                            ? Trouble.refused("topic " + result.name(), result.errorCode(), result.errorMessage())
+                            ? CommandException.refused(
+                                    "topic " + result.name(), result.errorCode(), result.errorMessage())
                             : first;
                     continue;
                 }
@@ -178,7 +179,7 @@ final class TopicEdits {
                 AlterConfigsResourceResponse result = cluster.any(request, new IncrementalAlterConfigsResponseData())
                         .responses()
                         .get(0);
-                Trouble.check("topic " + name, result.errorCode(), result.errorMessage());
+                CommandException.check("topic " + name, result.errorCode(), result.errorMessage());
             }
             if (partitions.isPresent() && partitions.getAsInt() != before) {
                 CreatePartitionsRequestData request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
@@ -190,7 +191,7 @@ final class TopicEdits {
                 CreatePartitionsTopicResult result = cluster.any(request, new CreatePartitionsResponseData())
                         .results()
                         .get(0);
-                Trouble.check("topic " + name, result.errorCode(), result.errorMessage());
+                CommandException.check("topic " + name, result.errorCode(), result.errorMessage());
             }
             partitions.ifPresent(now -> done.add(count(now, "partition")));
             return CommandOutput.say(call, name + " has " + String.join(", ", done));
@@ -209,7 +210,7 @@ final class TopicEdits {
                     .map(partition -> new TopicPartition(name, partition.partitionIndex()))
                     .toList();
             if (partitions.isEmpty()) {
-                throw new Trouble("topic " + name + " has no partition " + only.orElse(0));
+                throw new CommandException("topic " + name + " has no partition " + only.orElse(0));
             }
             Map<TopicPartition, Long> ends = new LinkedHashMap<>();
             if (before.matches("\\d{1,11}")) {
@@ -234,7 +235,7 @@ final class TopicEdits {
                 cluster.node(leader, request, new DeleteRecordsResponseData())
                         .topics()
                         .forEach(topic -> topic.partitions().forEach(partition -> {
-                            Trouble.check(
+                            CommandException.check(
                                     name + ", partition " + partition.partitionIndex(), partition.errorCode(), null);
                             first.put(partition.partitionIndex(), partition.lowWatermark());
                         }));
@@ -250,7 +251,7 @@ final class TopicEdits {
                 new DeleteTopicsRequestData().setTopicNames(call.words()).setTimeoutMs(TIMEOUT_MS);
         try (Cluster cluster = Server.cluster(call)) {
             List<String> deleted = new ArrayList<>();
-            Trouble first = null;
+            CommandException first = null;
             for (DeletableTopicResult result :
                     cluster.any(request, new DeleteTopicsResponseData()).responses()) {
                 if (result.errorCode() == 0) {
@@ -258,7 +259,8 @@ final class TopicEdits {
                 } else if (first == null) {
                     first = result.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
                             ? Topics.missing(cluster, result.name())
-                            : Trouble.refused("topic " + result.name(), result.errorCode(), result.errorMessage());
+                            : CommandException.refused(
+                                    "topic " + result.name(), result.errorCode(), result.errorMessage());
                 }
             }
             if (!deleted.isEmpty()) {

@@ -4,7 +4,7 @@ package io.tailrace.client.cli;
 import io.tailrace.client.FetchedRecords;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -90,7 +90,7 @@ final class TopicReader {
                     return null;
                 }
                 if (leaderless.containsAll(next.keySet()) && !withoutLeader().isEmpty()) {
-                    throw new Trouble(withoutLeader() + ", so their records are missing here; tailrace topics "
+                    throw new CommandException(withoutLeader() + ", so their records are missing here; tailrace topics "
                             + leaderless.iterator().next().topic() + " shows their nodes");
                 }
             }
@@ -99,7 +99,7 @@ final class TopicReader {
                 fetch(entry.getKey(), entry.getValue(), isIdle ? WAIT_MS / leaders.size() : 0, records);
             }
             outage.answered();
-        } catch (Trouble trouble) {
+        } catch (CommandException trouble) {
             outage.pause(trouble);
             isStale = true;
         }
@@ -132,7 +132,7 @@ final class TopicReader {
             leaders = Map.of();
             isStale = true;
             if (toEnd && isOlder(missingNs, ELECTION_MS)) {
-                throw new Trouble("the topic was deleted while it was read");
+                throw new CommandException("the topic was deleted while it was read");
             }
             return !isOlder(missingNs, ELECTION_MS);
         }
@@ -174,9 +174,10 @@ final class TopicReader {
         if (from.matches("\\d{1,11}")
                 && !starts.isEmpty()
                 && starts.values().stream().allMatch(start -> start < Long.parseLong(from))) {
-            throw new Trouble("topic " + starts.keySet().iterator().next().topic() + " has no offset " + from
-                    + " yet; it ends with " + Collections.max(starts.values())
-                    + " (a time is written as 2026-12-20T18:00)");
+            throw new CommandException(
+                    "topic " + starts.keySet().iterator().next().topic() + " has no offset " + from
+                            + " yet; it ends with " + Collections.max(starts.values())
+                            + " (a time is written as 2026-12-20T18:00)");
         }
     }
 
@@ -201,7 +202,7 @@ final class TopicReader {
                 .setIsolationLevel(READ_COMMITTED)
                 .setTopics(List.of(new FetchTopic().setTopic(topic).setPartitions(wanted)));
         FetchResponseData answer = cluster.node(leader, request, new FetchResponseData());
-        Trouble.check("topic " + topic, answer.errorCode(), null);
+        CommandException.check("topic " + topic, answer.errorCode(), null);
         answer.responses().forEach(response -> response.partitions()
                 .forEach(data -> take(new TopicPartition(topic, data.partitionIndex()), data, records)));
     }
@@ -212,7 +213,7 @@ final class TopicReader {
             next.putAll(Offsets.at(cluster, List.of(partition), Moment.EARLIEST));
             return;
         }
-        Trouble.check(partition.toString(), data.errorCode(), null);
+        CommandException.check(partition.toString(), data.errorCode(), null);
         if (data.records() instanceof MemoryRecords bytes && bytes.sizeInBytes() > 0) {
             FetchedRecords fetched = FetchedRecords.read(
                     partition,

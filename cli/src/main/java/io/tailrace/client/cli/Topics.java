@@ -5,7 +5,7 @@ import io.tailrace.client.cli.text.DidYouMean;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
@@ -59,7 +59,7 @@ final class Topics {
         if (topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
             return false;
         }
-        Trouble.check("topic " + name, topic.errorCode(), null);
+        CommandException.check("topic " + name, topic.errorCode(), null);
         return true;
     }
 
@@ -69,7 +69,7 @@ final class Topics {
         if (topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
             throw missing(cluster, name);
         }
-        Trouble.check("topic " + name, topic.errorCode(), null);
+        CommandException.check("topic " + name, topic.errorCode(), null);
         return topic;
     }
 
@@ -82,8 +82,8 @@ final class Topics {
                         .toList());
     }
 
-    static Trouble missing(Cluster cluster, String name) {
-        return new Trouble("there is no topic " + name + similar(cluster, name)
+    static CommandException missing(Cluster cluster, String name) {
+        return new CommandException("there is no topic " + name + similar(cluster, name)
                 + " (tailrace topics lists them; tailrace topics create " + name + " makes it)");
     }
 
@@ -159,7 +159,7 @@ final class Topics {
                             new DescribeConfigsResponseData())
                     .results()
                     .get(0);
-            Trouble.check("topic " + name, result.errorCode(), result.errorMessage());
+            CommandException.check("topic " + name, result.errorCode(), result.errorMessage());
             Table table = new Table("SETTING", "VALUE", "FROM");
             result.configs().stream()
                     .filter(config -> call.has("--all") || config.configSource() == OWN)

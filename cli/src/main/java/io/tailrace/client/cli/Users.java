@@ -7,7 +7,7 @@ import io.tailrace.client.cli.text.DidYouMean;
 import io.tailrace.client.cli.text.Lines;
 import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.wire.Cluster;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.MisuseException;
 import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
@@ -59,7 +59,7 @@ final class Users {
         DescribeUserScramCredentialsResponseData answer = cluster.any(
                 new DescribeUserScramCredentialsRequestData().setUsers(null),
                 new DescribeUserScramCredentialsResponseData());
-        Trouble.check("users", answer.errorCode(), answer.errorMessage());
+        CommandException.check("users", answer.errorCode(), answer.errorMessage());
         return answer.results().stream()
                 .sorted(Comparator.comparing(DescribeUserScramCredentialsResult::user))
                 .toList();
@@ -92,7 +92,7 @@ final class Users {
                     .setSalt(salt)
                     .setSaltedPassword(formatter.saltedPassword(password, salt, ITERATIONS));
         } catch (GeneralSecurityException unusable) {
-            throw new Trouble("the password cannot be used: " + unusable.getMessage(), unusable);
+            throw new CommandException("the password cannot be used: " + unusable.getMessage(), unusable);
         }
         alter(call, new AlterUserScramCredentialsRequestData().setUpsertions(List.of(user)));
         return CommandOutput.say(call, call.word(0) + " can log in by " + mechanism);
@@ -123,7 +123,7 @@ final class Users {
                     .forEach(info -> deletions.add(
                             new ScramCredentialDeletion().setName(name).setMechanism(info.mechanism()))));
             if (deletions.isEmpty()) {
-                throw new Trouble("there is no user " + name + (only.isEmpty() ? "" : " with " + only)
+                throw new CommandException("there is no user " + name + (only.isEmpty() ? "" : " with " + only)
                         + DidYouMean.question(
                                 name,
                                 all.stream()
@@ -141,7 +141,7 @@ final class Users {
             cluster.any(request, new AlterUserScramCredentialsResponseData())
                     .results()
                     .forEach(result ->
-                            Trouble.check("user " + result.user(), result.errorCode(), result.errorMessage()));
+                            CommandException.check("user " + result.user(), result.errorCode(), result.errorMessage()));
         }
     }
 

@@ -19,7 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * @param newOffsetGroup makes the group that holds offsets of a consumer without a group protocol
  */
-record OffsetDecisions(GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
+record OffsetDecisions(
+        GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
 
     void decide(OffsetRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
         switch (request) {

@@ -63,8 +63,8 @@ public final class TransactionMachine
     private final Map<String, ProducerIdentity> before = new HashMap<>();
 
     private final Set<String> decided = new HashSet<>();
-    private final TimelyConnections connections = new TimelyConnections();
-    private final HastyCommits hasty = new HastyCommits();
+    private final StaleRequestFilter connections = new StaleRequestFilter();
+    private final EarlyCommits earlyCommits = new EarlyCommits();
     private final WaitingAdds waiting = new WaitingAdds();
     private @Nullable Long taker;
 
@@ -212,7 +212,7 @@ public final class TransactionMachine
         boolean timely = isTimely(known, end.protocol());
         Transaction next = decision.next();
         if (next == null) {
-            return decision.commitsNothing() && hasty.asksTooEarly(end)
+            return decision.commitsNothing() && earlyCommits.asksTooEarly(end)
                     ? Ended.refused(Errors.CONCURRENT_TRANSACTIONS)
                     : decision.answer();
         }
@@ -234,7 +234,7 @@ public final class TransactionMachine
 
     /** The request begins or ends the transaction. */
     private void turned(Transaction known, TransactionRequest.Protocol protocol) {
-        hasty.forget(known.transactionalId());
+        earlyCommits.forget(known.transactionalId());
         if (protocol instanceof SharedEpoch by) {
             connections.turned(known.transactionalId(), by.connectionId());
         } else {
@@ -354,7 +354,7 @@ public final class TransactionMachine
             if (idle && turn.nowMs() - transaction.updatedMs() >= rules.idExpirationMs()) {
                 before.remove(transaction.transactionalId());
                 connections.forget(transaction.transactionalId());
-                hasty.forget(transaction.transactionalId());
+                earlyCommits.forget(transaction.transactionalId());
                 turn.persist(TransactionRecords.forgotten(transaction.transactionalId()));
                 turn.divide();
             }

@@ -12,7 +12,7 @@ public sealed interface TransactionRequest {
 
         /**
          * Transactions of one producer share its epoch (KIP-98). What tells them apart is that a client waits for the response to one request before it
-         * sends the next: see {@link TimelyConnections}.
+         * sends the next: see {@link StaleRequestFilter}.
          *
          * @param connectionId by which the request came
          */

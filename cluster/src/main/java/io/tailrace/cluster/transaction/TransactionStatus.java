@@ -35,7 +35,7 @@ public enum TransactionStatus {
     }
 
     /** What tools print. */
-    public String told() {
+    public String protocolName() {
         return told;
     }
 

@@ -22,7 +22,7 @@ public final class Failures {
             return failure instanceof ConfigException ? 2 : 1;
         }
         if (failure instanceof KafkaException || failure.getCause() instanceof IOException) {
-            System.err.println(Help.defaultColorScheme(Help.Ansi.AUTO).errorText("tailrace: " + told(failure)));
+            System.err.println(Help.defaultColorScheme(Help.Ansi.AUTO).errorText("tailrace: " + message(failure)));
             return 1;
         }
         LOG.error("{} failed", command, failure);
@@ -30,7 +30,7 @@ public final class Failures {
     }
 
     /** What a broker said, or why there is none to say anything. */
-    private static String told(Exception failure) {
+    private static String message(Exception failure) {
         Throwable cause = failure.getCause() instanceof IOException ? failure.getCause() : failure;
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }

@@ -2,7 +2,7 @@
 package io.tailrace.broker.kafkatools;
 
 import io.tailrace.client.cli.wire.Address;
-import io.tailrace.client.cli.wire.Trouble;
+import io.tailrace.client.cli.wire.CommandException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -41,7 +41,7 @@ final class SilentServers {
     private static boolean isAnyThere(String servers) {
         try {
             return Address.list(servers).stream().anyMatch(SilentServers::isThere);
-        } catch (Trouble unreadable) {
+        } catch (CommandException unreadable) {
             return true; // the tool says what it thinks of it
         }
     }

@@ -46,7 +46,7 @@ final class AccessRules {
             AclOperation operation,
             AclPermissionType permission) {
 
-        static Rule of(Ask ask) {
+        static Rule of(AdminCall ask) {
             ResourceType type = ResourceType.fromString(ask.required("type", String.class));
             String principal = ask.required("principal", String.class);
             if (!principal.matches("\\w+:.+")) {
@@ -126,7 +126,7 @@ final class AccessRules {
         }
     }
 
-    Future<JsonObject> list(Ask ask) {
+    Future<JsonObject> list(AdminCall ask) {
         Page page = Page.of(ask);
         Predicate<String> search = ask.search();
         DescribeAclsRequestData request = new DescribeAclsRequestData()
@@ -156,7 +156,7 @@ final class AccessRules {
                 });
     }
 
-    Future<JsonObject> create(Ask ask) {
+    Future<JsonObject> create(AdminCall ask) {
         Rule rule = Rule.of(ask).meant();
         CreateAclsRequestData request = new CreateAclsRequestData()
                 .setCreations(List.of(new AclCreation()
@@ -176,7 +176,7 @@ final class AccessRules {
     }
 
     /** Deletes the rule that the body is; without a pattern also the one that {@link #create} makes of the same body. */
-    Future<JsonObject> delete(Ask ask) {
+    Future<JsonObject> delete(AdminCall ask) {
         Rule rule = Rule.of(ask);
         boolean isExact = ask.body().containsKey("pattern") || rule.name().indexOf('*') < 0;
         DeleteAclsRequestData request = new DeleteAclsRequestData()

@@ -17,10 +17,10 @@ public final class AdminRoute {
     private final String method;
     private final String path;
     private final long patienceMs;
-    private final Function<Ask, Future<JsonObject>> answer;
+    private final Function<AdminCall, Future<JsonObject>> answer;
 
     /** @param patienceMs a request without an answer fails after this time */
-    AdminRoute(String method, String path, long patienceMs, Function<Ask, Future<JsonObject>> answer) {
+    AdminRoute(String method, String path, long patienceMs, Function<AdminCall, Future<JsonObject>> answer) {
         this.method = method;
         this.path = path;
         this.patienceMs = patienceMs;
@@ -52,6 +52,6 @@ public final class AdminRoute {
      */
     public Future<JsonObject> answer(Visitor visitor, List<String> places, Map<String, String> query, JsonObject body) {
         // A refusal before anything was asked is one like any other.
-        return Future.succeededFuture().compose(now -> answer.apply(new Ask(visitor, places, query, body)));
+        return Future.succeededFuture().compose(now -> answer.apply(new AdminCall(visitor, places, query, body)));
     }
 }

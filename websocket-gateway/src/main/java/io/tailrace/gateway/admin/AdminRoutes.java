@@ -101,12 +101,12 @@ public final class AdminRoutes {
         return sampler;
     }
 
-    private void add(String method, String path, Function<Ask, Future<JsonObject>> answer) {
+    private void add(String method, String path, Function<AdminCall, Future<JsonObject>> answer) {
         table.add(new AdminRoute(method, PREFIX + path, PATIENCE_MS, answer));
     }
 
     /** Adds a POST that is answered when the moves it began are over. */
-    private void addPatient(String path, Function<Ask, Future<JsonObject>> answer) {
+    private void addPatient(String path, Function<AdminCall, Future<JsonObject>> answer) {
         table.add(new AdminRoute(
                 "POST", PREFIX + path, TimeUnit.SECONDS.toMillis(NodeRemoval.MOST_SECONDS) + PATIENCE_MS, answer));
     }

@@ -25,7 +25,7 @@ final class ClientQuotas {
     }
 
     /** An entity's name is null where it is the default of its kind. */
-    Future<JsonObject> list(Ask ask) {
+    Future<JsonObject> list(AdminCall ask) {
         Page page = Page.of(ask);
         Predicate<String> search = ask.search();
         return apis.ask(ask.visitor(), 1, new DescribeClientQuotasRequestData(), DescribeClientQuotasResponseData.class)
@@ -54,7 +54,7 @@ final class ClientQuotas {
     }
 
     /** Sets the numbers in {@code values}; one that is null goes. */
-    Future<JsonObject> alter(Ask ask) {
+    Future<JsonObject> alter(AdminCall ask) {
         EntryData entry = new EntryData();
         for (Object part : ask.required("entity", JsonArray.class)) {
             if (!(part instanceof JsonObject named) || !(named.getValue("type") instanceof String type)) {

@@ -35,7 +35,7 @@ final class ClusterPages {
         this.traffic = traffic;
     }
 
-    Future<JsonObject> cluster(Ask ask) {
+    Future<JsonObject> cluster(AdminCall ask) {
         requireDescribe(ask);
         return stats.sample().map(this::cluster);
     }
@@ -139,7 +139,7 @@ final class ClusterPages {
                         .put("bytes", node.bytesByPath().getOrDefault(directory.path(), 0L))));
     }
 
-    Future<JsonObject> traffic(Ask ask) {
+    Future<JsonObject> traffic(AdminCall ask) {
         requireDescribe(ask);
         int most = ask.number("points", 150, 1, 900);
         var all = traffic.points();
@@ -155,7 +155,7 @@ final class ClusterPages {
                 new JsonObject().put("intervalMs", Traffic.INTERVAL_MS).put("points", points));
     }
 
-    private static void requireDescribe(Ask ask) {
+    private static void requireDescribe(AdminCall ask) {
         if (!ask.visitor().seesCluster()) {
             throw new AdminException(Errors.CLUSTER_AUTHORIZATION_FAILED, null);
         }

@@ -36,7 +36,7 @@ final class ConfigPages {
         this.type = type;
     }
 
-    Future<JsonObject> describe(Ask ask) {
+    Future<JsonObject> describe(AdminCall ask) {
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
                 .setIncludeDocumentation(true)
                 .setResources(List.of(new DescribeConfigsResource()
@@ -89,7 +89,7 @@ final class ConfigPages {
     }
 
     /** Sets and resets. */
-    Future<JsonObject> alter(Ask ask) {
+    Future<JsonObject> alter(AdminCall ask) {
         AlterConfigsResource resource =
                 new AlterConfigsResource().setResourceType(type.id()).setResourceName(ask.name());
         JsonObject set = ask.field("set", JsonObject.class);

@@ -47,7 +47,7 @@ final class GroupOperations {
         this.shares = shares;
     }
 
-    Future<JsonObject> delete(Ask ask) {
+    Future<JsonObject> delete(AdminCall ask) {
         DeleteGroupsRequestData request = new DeleteGroupsRequestData().setGroupsNames(List.of(ask.name()));
         return apis.ask(ask.visitor(), 2, request, DeleteGroupsResponseData.class)
                 .map(response -> {
@@ -60,13 +60,14 @@ final class GroupOperations {
     }
 
     /** Moves a group; with {@code dryRun} tells what would be done. */
-    Future<JsonObject> reset(Ask ask) {
+    Future<JsonObject> reset(AdminCall ask) {
         ResetTargets.Target target = ResetTargets.Target.of(ask);
         String topic = ask.field("topic", String.class);
         return shares.has(ask).compose(isShared -> reset(ask, target, topic, isShared));
     }
 
-    private Future<JsonObject> reset(Ask ask, ResetTargets.Target target, @Nullable String topic, boolean isShared) {
+    private Future<JsonObject> reset(
+            AdminCall ask, ResetTargets.Target target, @Nullable String topic, boolean isShared) {
         List<String> id = List.of(ask.name());
         return (isShared ? shares.positions(ask.visitor(), id) : offsets.committed(ask.visitor(), id)).compose(all -> {
             Map<TopicPartition, Long> current = new TreeMap<>(
@@ -76,7 +77,7 @@ final class GroupOperations {
                             topic == null || position.partition().topic().equals(topic))
                     .forEach(position -> current.put(position.partition(), position.offset()));
             if (topic != null) {
-                Ask ofTopic = new Ask(ask.visitor(), List.of(topic), ask.query(), ask.body());
+                AdminCall ofTopic = new AdminCall(ask.visitor(), List.of(topic), ask.query(), ask.body());
                 topics.find(ofTopic, AclOperation.DESCRIBE)
                         .partitions()
                         .forEach(partition -> current.putIfAbsent(new TopicPartition(topic, partition.index()), -1L));
@@ -102,7 +103,7 @@ final class GroupOperations {
         });
     }
 
-    private static List<Integer> partitions(Ask ask) {
+    private static List<Integer> partitions(AdminCall ask) {
         JsonArray asked = ask.field("partitions", JsonArray.class);
         List<Integer> partitions = new ArrayList<>();
         if (asked != null) {
@@ -129,7 +130,7 @@ final class GroupOperations {
         return new JsonObject().put("moves", moves);
     }
 
-    private Future<?> commit(Ask ask, Map<TopicPartition, Long> moved) {
+    private Future<?> commit(AdminCall ask, Map<TopicPartition, Long> moved) {
         Map<String, OffsetCommitRequestTopic> byTopic = new LinkedHashMap<>();
         moved.forEach((partition, offset) -> byTopic.computeIfAbsent(
                         partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
@@ -157,7 +158,7 @@ final class GroupOperations {
     }
 
     /** Forgets where a group of any kind is in a topic. */
-    Future<JsonObject> deleteOffsets(Ask ask) {
+    Future<JsonObject> deleteOffsets(AdminCall ask) {
         String topic = ask.text("topic");
         if (topic.isEmpty()) {
             throw AdminException.invalid("topic is missing");
@@ -174,7 +175,7 @@ final class GroupOperations {
     }
 
     /** Of any kind but a share group. */
-    private Future<JsonObject> deleteCommitted(Ask ask, String topic) {
+    private Future<JsonObject> deleteCommitted(AdminCall ask, String topic) {
         return offsets.committed(ask.visitor(), List.of(ask.name()))
                 .compose(all -> {
                     OffsetDeleteRequestTopic forgotten = new OffsetDeleteRequestTopic().setName(topic);

@@ -64,7 +64,7 @@ final class GroupPages {
         this.shares = shares;
     }
 
-    Future<JsonObject> list(Ask ask) {
+    Future<JsonObject> list(AdminCall ask) {
         Page page = Page.of(ask);
         Predicate<String> search = ask.search();
         ListGroupsRequestData request = new ListGroupsRequestData();
@@ -86,7 +86,7 @@ final class GroupPages {
     }
 
     /** By lag as it was a moment ago: to know that of now, all groups would have to be asked for each page. */
-    private Comparator<ListedGroup> order(Ask ask) {
+    private Comparator<ListedGroup> order(AdminCall ask) {
         Comparator<ListedGroup> byId = Comparator.comparing(ListedGroup::groupId);
         Comparator<ListedGroup> order =
                 switch (ask.text("sort")) {
@@ -114,7 +114,7 @@ final class GroupPages {
     }
 
     /** A page by what it shows, which is of now. */
-    private static JsonArray asShown(Ask ask, JsonArray rows) {
+    private static JsonArray asShown(AdminCall ask, JsonArray rows) {
         String field =
                 switch (ask.text("sort")) {
                     case "lag" -> "lag";
@@ -136,7 +136,7 @@ final class GroupPages {
         return latest == null ? LagHistory.Point.of(0, 0, List.of()) : latest;
     }
 
-    private Future<JsonArray> rows(Ask ask, List<ListedGroup> groups) {
+    private Future<JsonArray> rows(AdminCall ask, List<ListedGroup> groups) {
         List<String> ids = groups.stream().map(ListedGroup::groupId).toList();
         Future<Map<String, List<MemberSummary>>> members = members(ask, groups);
         Future<Map<String, List<GroupOffsets.Committed>>> committed = offsets.committed(ask.visitor(), ids);
@@ -191,7 +191,7 @@ final class GroupPages {
     }
 
     /** Of each group. */
-    Future<Map<String, List<MemberSummary>>> members(Ask ask, List<ListedGroup> groups) {
+    Future<Map<String, List<MemberSummary>>> members(AdminCall ask, List<ListedGroup> groups) {
         List<String> modern = new ArrayList<>();
         List<String> streams = new ArrayList<>();
         List<String> classic = new ArrayList<>();
@@ -228,7 +228,7 @@ final class GroupPages {
             JsonArray topology,
             List<MemberSummary> members) {}
 
-    private Future<List<Described>> modern(Ask ask, List<String> ids) {
+    private Future<List<Described>> modern(AdminCall ask, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(List.of());
         }
@@ -247,7 +247,7 @@ final class GroupPages {
                         .toList());
     }
 
-    private Future<List<Described>> streams(Ask ask, List<String> ids) {
+    private Future<List<Described>> streams(AdminCall ask, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(List.of());
         }
@@ -266,7 +266,7 @@ final class GroupPages {
                         .toList());
     }
 
-    private Future<List<Described>> classic(Ask ask, List<String> ids) {
+    private Future<List<Described>> classic(AdminCall ask, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(List.of());
         }
@@ -287,7 +287,7 @@ final class GroupPages {
                         .toList());
     }
 
-    Future<JsonObject> describe(Ask ask) {
+    Future<JsonObject> describe(AdminCall ask) {
         return describeOther(ask)
                 .recover(failure -> failure instanceof AdminException refused && refused.isMissing()
                         ? shares.describe(ask).recover(neither -> Future.failedFuture(failure))
@@ -297,7 +297,7 @@ final class GroupPages {
     }
 
     /** Of any kind but a share group. */
-    private Future<JsonObject> describeOther(Ask ask) {
+    private Future<JsonObject> describeOther(AdminCall ask) {
         String id = ask.name();
         Future<Described> described = described(ask, id);
         Future<Map<String, List<GroupOffsets.Committed>>> committed = offsets.committed(ask.visitor(), List.of(id));
@@ -312,7 +312,7 @@ final class GroupPages {
     }
 
     /** Of whatever kind it is. */
-    private Future<Described> described(Ask ask, String id) {
+    private Future<Described> described(AdminCall ask, String id) {
         List<String> one = List.of(id);
         return Future.all(modern(ask, one), classic(ask, one))
                 .compose(both -> {

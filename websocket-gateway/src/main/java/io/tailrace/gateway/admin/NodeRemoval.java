@@ -45,12 +45,12 @@ final class NodeRemoval {
     }
 
     /** Empties the node that answers. */
-    Future<JsonObject> drainThis(Ask ask) {
+    Future<JsonObject> drainThis(AdminCall ask) {
         return drain(ask, List.of(nodeId));
     }
 
     /** Empties the node of the address. */
-    Future<JsonObject> drain(Ask ask) {
+    Future<JsonObject> drain(AdminCall ask) {
         if (!ask.name().matches("\\d{1,9}")) {
             throw AdminException.invalid("a node is named by its number");
         }
@@ -62,7 +62,7 @@ final class NodeRemoval {
     }
 
     /** Empties all but so many nodes, those with the highest ids. */
-    Future<JsonObject> scale(Ask ask) {
+    Future<JsonObject> scale(AdminCall ask) {
         int wanted = ask.wholeNumber("nodes", 0);
         if (wanted < 1) {
             throw AdminException.invalid("nodes must be the number of nodes that stay, at least 1");
@@ -79,7 +79,7 @@ final class NodeRemoval {
     }
 
     /** What is left of all moves that are under way. */
-    Future<JsonObject> progress(Ask ask) {
+    Future<JsonObject> progress(AdminCall ask) {
         if (!ask.visitor().seesCluster()) {
             throw new AdminException(Errors.CLUSTER_AUTHORIZATION_FAILED, null);
         }
@@ -107,7 +107,7 @@ final class NodeRemoval {
         return state(node).equals(ScalingNodes.LEAVING);
     }
 
-    private Future<JsonObject> drain(Ask ask, List<Integer> leaving) {
+    private Future<JsonObject> drain(AdminCall ask, List<Integer> leaving) {
         int seconds = ask.number("seconds", MOST_SECONDS, 1, MOST_SECONDS);
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         return mark(ask, leaving.stream().filter(node -> !isLeaving(node)).toList(), ScalingNodes.LEAVING)
@@ -115,7 +115,7 @@ final class NodeRemoval {
                 .map(empty -> new JsonObject().put("removable", leaving));
     }
 
-    private Future<Void> mark(Ask ask, List<Integer> nodes, String state) {
+    private Future<Void> mark(AdminCall ask, List<Integer> nodes, String state) {
         if (nodes.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -138,7 +138,7 @@ final class NodeRemoval {
                 });
     }
 
-    private Future<Void> untilEmpty(Ask ask, List<Integer> nodes, long deadlineNanos) {
+    private Future<Void> untilEmpty(AdminCall ask, List<Integer> nodes, long deadlineNanos) {
         long replicas = replicas(nodes, metadata.image());
         Future<Boolean> empty = replicas > 0 ? Future.succeededFuture(false) : hasNoVote(ask, nodes);
         return empty.compose(done -> {
@@ -168,7 +168,7 @@ final class NodeRemoval {
                 .count();
     }
 
-    private Future<Boolean> hasNoVote(Ask ask, List<Integer> nodes) {
+    private Future<Boolean> hasNoVote(AdminCall ask, List<Integer> nodes) {
         DescribeQuorumRequestData request = new DescribeQuorumRequestData()
                 .setTopics(List.of(new DescribeQuorumRequestData.TopicData()
                         .setTopicName("__cluster_metadata")

@@ -12,7 +12,7 @@ record Page(int index, int size) {
     private static final int USUAL = 50;
     private static final int MOST = 500;
 
-    static Page of(Ask ask) {
+    static Page of(AdminCall ask) {
         return new Page(ask.number("page", 0, 0, 1_000_000), ask.number("size", USUAL, 1, MOST));
     }
 

@@ -25,7 +25,7 @@ final class PartitionMoves {
     }
 
     /** Each partition under {@code replicas} goes to the nodes named there; null calls its move off. */
-    Future<JsonObject> alter(Ask ask) {
+    Future<JsonObject> alter(AdminCall ask) {
         ReassignableTopic topic = new ReassignableTopic().setName(ask.name());
         for (Map.Entry<String, Object> move : ask.required("replicas", JsonObject.class)) {
             if (!move.getKey().matches("\\d{1,9}")) {

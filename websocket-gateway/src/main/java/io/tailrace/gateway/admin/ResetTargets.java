@@ -41,7 +41,7 @@ final class ResetTargets {
         /** So many records on, or back if it is negative. */
         record Shift(long records) implements Target {}
 
-        static Target of(Ask ask) {
+        static Target of(AdminCall ask) {
             Object to = ask.body().getValue("to");
             if ("earliest".equals(to)) {
                 return new Earliest();

@@ -37,7 +37,7 @@ final class ScramUsers {
         this.workers = workers;
     }
 
-    Future<JsonObject> list(Ask ask) {
+    Future<JsonObject> list(AdminCall ask) {
         Page page = Page.of(ask);
         Predicate<String> search = ask.search();
         return described(ask, null)
@@ -46,7 +46,7 @@ final class ScramUsers {
     }
 
     private Future<List<DescribeUserScramCredentialsResult>> described(
-            Ask ask, @org.jspecify.annotations.Nullable String user) {
+            AdminCall ask, @org.jspecify.annotations.Nullable String user) {
         DescribeUserScramCredentialsRequestData request = new DescribeUserScramCredentialsRequestData()
                 .setUsers(
                         user == null
@@ -68,7 +68,7 @@ final class ScramUsers {
     }
 
     /** Adds a user, or gives one another password. */
-    Future<JsonObject> set(Ask ask) {
+    Future<JsonObject> set(AdminCall ask) {
         String user = ask.required("user", String.class);
         String password = ask.required("password", String.class);
         String named = ask.field("mechanism", String.class);
@@ -101,7 +101,7 @@ final class ScramUsers {
     }
 
     /** With all of the user's mechanisms. */
-    Future<JsonObject> delete(Ask ask) {
+    Future<JsonObject> delete(AdminCall ask) {
         return described(ask, ask.name()).compose(found -> {
             AdminException.check(found.get(0).errorCode(), found.get(0).errorMessage());
             List<ScramCredentialDeletion> deletions = found.get(0).credentialInfos().stream()
@@ -112,7 +112,7 @@ final class ScramUsers {
         });
     }
 
-    private Future<JsonObject> alter(Ask ask, AlterUserScramCredentialsRequestData request) {
+    private Future<JsonObject> alter(AdminCall ask, AlterUserScramCredentialsRequestData request) {
         return apis.ask(ask.visitor(), 0, request, AlterUserScramCredentialsResponseData.class)
                 .map(response -> {
                     var result = response.results().get(0);

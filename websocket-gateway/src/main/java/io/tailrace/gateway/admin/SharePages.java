@@ -61,7 +61,7 @@ final class SharePages {
     record Row(int members, int topics, long lag, List<GroupOffsets.Committed> positions) {}
 
     /** Of each group that can be looked at. */
-    Future<Map<String, Row>> rows(Ask ask, List<String> ids) {
+    Future<Map<String, Row>> rows(AdminCall ask, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
         }
@@ -80,7 +80,7 @@ final class SharePages {
         });
     }
 
-    private Future<List<DescribedGroup>> describe(Ask ask, List<String> ids) {
+    private Future<List<DescribedGroup>> describe(AdminCall ask, List<String> ids) {
         return apis.ask(
                         ask.visitor(),
                         1,
@@ -137,7 +137,7 @@ final class SharePages {
     }
 
     /** As {@link GroupPages#describe}, with what is locked and where the dead letters go. */
-    Future<JsonObject> describe(Ask ask) {
+    Future<JsonObject> describe(AdminCall ask) {
         String id = ask.name();
         Future<List<DescribedGroup>> groups = describe(ask, List.of(id));
         Future<Map<String, DescribeShareGroupOffsetsResponseGroup>> offsets = offsets(ask.visitor(), List.of(id));
@@ -211,13 +211,13 @@ final class SharePages {
     }
 
     /** Whether the group of a request is a share group. */
-    Future<Boolean> has(Ask ask) {
+    Future<Boolean> has(AdminCall ask) {
         return describe(ask, List.of(ask.name()))
                 .map(groups -> groups.stream().allMatch(group -> group.errorCode() == Errors.NONE.code()));
     }
 
     /** Has a group without members go on from other offsets. */
-    Future<?> move(Ask ask, Map<TopicPartition, Long> offsets) {
+    Future<?> move(AdminCall ask, Map<TopicPartition, Long> offsets) {
         Map<String, AlterShareGroupOffsetsRequestTopic> byTopic = new LinkedHashMap<>();
         offsets.forEach((partition, offset) -> byTopic.computeIfAbsent(
                         partition.topic(), name -> new AlterShareGroupOffsetsRequestTopic().setTopicName(name))
@@ -241,7 +241,7 @@ final class SharePages {
     }
 
     /** Has a group without members forget where it is in a topic. */
-    Future<JsonObject> deleteOffsets(Ask ask, String topic) {
+    Future<JsonObject> deleteOffsets(AdminCall ask, String topic) {
         DeleteShareGroupOffsetsRequestData request = new DeleteShareGroupOffsetsRequestData()
                 .setGroupId(ask.name())
                 .setTopics(List.of(new DeleteShareGroupOffsetsRequestTopic().setTopicName(topic)));

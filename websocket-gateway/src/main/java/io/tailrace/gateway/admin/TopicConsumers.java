@@ -43,7 +43,7 @@ final class TopicConsumers {
         }
     }
 
-    Future<JsonObject> list(Ask ask) {
+    Future<JsonObject> list(AdminCall ask) {
         String topic = topics.find(ask, AclOperation.DESCRIBE).name();
         Page page = Page.of(ask);
         return apis.ask(ask.visitor(), 5, new ListGroupsRequestData(), ListGroupsResponseData.class)
@@ -66,7 +66,7 @@ final class TopicConsumers {
                 });
     }
 
-    private Future<List<Reader>> readers(Ask ask, String topic, List<ListedGroup> all) {
+    private Future<List<Reader>> readers(AdminCall ask, String topic, List<ListedGroup> all) {
         if (all.isEmpty()) {
             return Future.succeededFuture(List.of());
         }

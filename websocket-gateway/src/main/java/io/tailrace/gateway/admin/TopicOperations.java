@@ -39,7 +39,7 @@ final class TopicOperations {
         this.topics = topics;
     }
 
-    Future<JsonObject> create(Ask ask) {
+    Future<JsonObject> create(AdminCall ask) {
         CreatableTopic topic = new CreatableTopic()
                 .setName(ask.required("name", String.class))
                 .setNumPartitions(ask.wholeNumber("partitions", BROKER_DEFAULT))
@@ -70,7 +70,7 @@ final class TopicOperations {
                 });
     }
 
-    Future<JsonObject> delete(Ask ask) {
+    Future<JsonObject> delete(AdminCall ask) {
         DeleteTopicsRequestData request = new DeleteTopicsRequestData()
                 .setTimeoutMs(TIMEOUT_MS)
                 .setTopics(List.of(new DeleteTopicState().setName(ask.name())));
@@ -82,7 +82,7 @@ final class TopicOperations {
                 });
     }
 
-    Future<JsonObject> addPartitions(Ask ask) {
+    Future<JsonObject> addPartitions(AdminCall ask) {
         CreatePartitionsRequestData request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
         request.topics()
                 .add(new CreatePartitionsTopic()
@@ -98,7 +98,7 @@ final class TopicOperations {
     }
 
     /** Deletes all records that are there, or those before an offset of one partition. */
-    Future<JsonObject> deleteRecords(Ask ask) {
+    Future<JsonObject> deleteRecords(AdminCall ask) {
         TopicImage topic = topics.find(ask, AclOperation.DELETE);
         Number partition = ask.field("partition", Number.class);
         Number before = ask.field("before", Number.class);

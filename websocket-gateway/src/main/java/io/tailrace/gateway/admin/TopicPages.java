@@ -80,7 +80,7 @@ final class TopicPages {
         }
     }
 
-    Future<JsonObject> list(Ask ask) {
+    Future<JsonObject> list(AdminCall ask) {
         Page page = Page.of(ask);
         Predicate<String> search = ask.search();
         boolean internal = ask.flag("internal");
@@ -106,7 +106,7 @@ final class TopicPages {
                         .map(found));
     }
 
-    private static Comparator<Row> order(Ask ask) {
+    private static Comparator<Row> order(AdminCall ask) {
         Comparator<Row> byName = Comparator.comparing(row -> row.topic().name());
         Comparator<Row> order =
                 switch (ask.text("sort")) {
@@ -123,7 +123,7 @@ final class TopicPages {
         return ask.flag("descending") ? order.reversed() : order;
     }
 
-    Future<JsonObject> describe(Ask ask) {
+    Future<JsonObject> describe(AdminCall ask) {
         TopicImage topic = find(ask, AclOperation.DESCRIBE);
         Future<PartitionStats.Sample> asked = ask.flag("fresh") ? stats.now() : stats.sample();
         Future<JsonObject> described = asked.map(sample -> {
@@ -176,7 +176,7 @@ final class TopicPages {
     }
 
     /** The topic that a request is about. */
-    TopicImage find(Ask ask, AclOperation operation) {
+    TopicImage find(AdminCall ask, AclOperation operation) {
         if (!ask.visitor().may(operation, ask.name())) {
             throw new AdminException(Errors.TOPIC_AUTHORIZATION_FAILED, "not allowed on " + ask.name());
         }

@@ -56,7 +56,7 @@ final class UserPermissions {
     }
 
     /** The user who asks, and the permissions that belong to no topic or group. */
-    static Future<JsonObject> visitor(Ask ask) {
+    static Future<JsonObject> visitor(AdminCall ask) {
         Visitor visitor = ask.visitor();
         JsonArray onCluster = on(ResourceType.CLUSTER, Resource.CLUSTER_NAME, visitor);
         boolean createsTopics = onCluster.contains("create")

@@ -9,7 +9,7 @@ import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
-import io.tailrace.gateway.stream.Loop;
+import io.tailrace.gateway.stream.EventLoopServices;
 import io.tailrace.gateway.wire.Inflate;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -64,7 +64,7 @@ public final class Listener {
 
     /** What it serves. */
     public record Served(
-            Loop loop,
+            EventLoopServices loop,
             Assets assets,
             AdminRoutes admin,
             Supplier<Future<String>> scrape,

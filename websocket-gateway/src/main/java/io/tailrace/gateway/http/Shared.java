@@ -4,7 +4,7 @@ package io.tailrace.gateway.http;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
-import io.tailrace.gateway.stream.Loop;
+import io.tailrace.gateway.stream.EventLoopServices;
 import io.tailrace.gateway.wire.Inflate;
 import io.vertx.core.internal.ContextInternal;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record Shared(
         int nodeId,
         ContextInternal context,
-        Loop loop,
+        EventLoopServices loop,
         TopicFinder topics,
         Limits limits,
         Pulse pulse,

@@ -21,19 +21,19 @@ final class Serving {
     private static final TailMember[] NOBODY = {};
 
     private final int partition;
-    private final Map<View, Cohort> cohorts;
+    private final Map<View, FilterGroup> cohorts;
     private final Executor later;
     private final Iterator<Map.Entry<View, List<Chunk<Buffer>>>> views;
 
     /** Whose turn it is: members of a cohort, and what they get. */
-    private Cohort cohort = new Cohort(false);
+    private FilterGroup cohort = new FilterGroup(false);
 
     private List<Chunk<Buffer>> chunks = List.of();
     private TailMember[] members = NOBODY;
     private int served;
 
     /** @param cohorts as they change; who joins while this goes on has read up to the end of it */
-    Serving(int partition, Map<View, Cohort> cohorts, Map<View, List<Chunk<Buffer>>> chunks, Executor later) {
+    Serving(int partition, Map<View, FilterGroup> cohorts, Map<View, List<Chunk<Buffer>>> chunks, Executor later) {
         this.partition = partition;
         this.cohorts = cohorts;
         this.later = later;
@@ -55,7 +55,7 @@ final class Serving {
     }
 
     private void turnTo(Map.Entry<View, List<Chunk<Buffer>>> next) {
-        Cohort found = cohorts.get(next.getKey());
+        FilterGroup found = cohorts.get(next.getKey());
         served = 0;
         members = NOBODY;
         if (found != null && !found.isNew()) {

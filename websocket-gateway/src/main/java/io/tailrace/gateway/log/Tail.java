@@ -24,7 +24,7 @@ final class Tail {
     private final int partition;
     private final Later later;
     private final Runnable onClose;
-    private final Map<View, Cohort> cohorts = new HashMap<>();
+    private final Map<View, FilterGroup> groups = new HashMap<>();
 
     /** Those that appeared during the pass that is under way. */
     private final List<View> fresh = new ArrayList<>();
@@ -65,29 +65,29 @@ final class Tail {
         if (at.offset() < position.offset()) {
             return false;
         }
-        cohorts.computeIfAbsent(view, it -> {
+        groups.computeIfAbsent(view, it -> {
                     boolean isNew = reader.add(it) > passed;
                     if (isNew) {
                         fresh.add(it);
                     }
-                    return new Cohort(isNew);
+                    return new FilterGroup(isNew);
                 })
                 .add(member, at);
         return true;
     }
 
     void leave(TailMember member, View view) {
-        Cohort cohort = cohorts.get(view);
-        if (cohort != null && cohort.remove(member)) {
+        FilterGroup group = groups.get(view);
+        if (group != null && group.remove(member)) {
             forget(view);
-            if (cohorts.isEmpty() && !serving) {
+            if (groups.isEmpty() && !serving) {
                 close();
             }
         }
     }
 
     private void forget(View view) {
-        cohorts.remove(view);
+        groups.remove(view);
         reader.remove(view);
     }
 
@@ -99,7 +99,7 @@ final class Tail {
         }
         serving = true;
         position = pass.next();
-        new Serving(partition, cohorts, pass.chunks(), later).run(() -> served(pass, number));
+        new Serving(partition, groups, pass.chunks(), later).run(() -> served(pass, number));
     }
 
     private void served(Pass pass, long number) {
@@ -110,19 +110,19 @@ final class Tail {
             settle(view);
         }
         fresh.clear();
-        if (cohorts.isEmpty()) {
+        if (groups.isEmpty()) {
             close();
         }
         reader.served();
     }
 
     private void settle(View view) {
-        Cohort cohort = cohorts.get(view);
-        if (cohort == null) {
+        FilterGroup group = groups.get(view);
+        if (group == null) {
             return;
         }
-        Map<TailMember, Position> missed = cohort.settle(position);
-        if (cohort.isEmpty()) {
+        Map<TailMember, Position> missed = group.settle(position);
+        if (group.isEmpty()) {
             forget(view);
         }
         missed.forEach((member, at) -> member.onTailMissed(partition, at));
@@ -133,18 +133,18 @@ final class Tail {
         if (!closed) {
             closed = true;
             onClose.run();
-            for (View view : List.copyOf(cohorts.keySet())) {
+            for (View view : List.copyOf(groups.keySet())) {
                 sendAway(view, position);
             }
         }
     }
 
     private void sendAway(View view, Position served) {
-        Cohort cohort = cohorts.get(view);
-        if (cohort != null) {
+        FilterGroup group = groups.get(view);
+        if (group != null) {
             forget(view);
-            for (TailMember member : cohort.members()) {
-                member.onTailMissed(partition, cohort.served(member, served));
+            for (TailMember member : group.members()) {
+                member.onTailMissed(partition, group.served(member, served));
             }
         }
     }

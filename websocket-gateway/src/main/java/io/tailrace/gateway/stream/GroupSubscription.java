@@ -42,7 +42,7 @@ public final class GroupSubscription implements GatewayMember.Listener {
      */
     public record Wish(Visitor visitor, String group, TopicImage topic, From from) {}
 
-    public GroupSubscription(Loop loop, Wish wish, SubscriptionHost host, GroupOutlet outlet) {
+    public GroupSubscription(EventLoopServices loop, Wish wish, SubscriptionHost host, GroupOutlet outlet) {
         this.topic = wish.topic();
         this.from = wish.from();
         this.host = host;

@@ -40,7 +40,7 @@ public final class SubscriptionHost implements TailMember {
     /** How long to wait before looking again whether there is memory for further records. */
     private static final long SHORTAGE_MS = 100;
 
-    private final Loop loop;
+    private final EventLoopServices loop;
     private final TopicImage topic;
     private final View view;
     private final LogReads.Form form;
@@ -60,11 +60,12 @@ public final class SubscriptionHost implements TailMember {
     private int partitions;
 
     /** One that wants every record at once. */
-    public SubscriptionHost(Loop loop, TopicImage topic, View view, Credit credit, Outlet outlet) {
+    public SubscriptionHost(EventLoopServices loop, TopicImage topic, View view, Credit credit, Outlet outlet) {
         this(loop, topic, view, Pace.ALL, credit, outlet);
     }
 
-    public SubscriptionHost(Loop loop, TopicImage topic, View view, Pace pace, Credit credit, Outlet outlet) {
+    public SubscriptionHost(
+            EventLoopServices loop, TopicImage topic, View view, Pace pace, Credit credit, Outlet outlet) {
         this.loop = loop;
         this.topic = topic;
         this.view = view;

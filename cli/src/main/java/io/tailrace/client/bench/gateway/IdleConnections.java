@@ -24,11 +24,11 @@ final class IdleConnections implements GatewayBench.Scenario {
         try (Fleet first = new Fleet(plan.http(), FIRST, plan.compress())) {
             first.open(FIRST, NOTHING, ns -> {});
         }
-        OptionalLong heapBefore = Heap.liveBytes(pid);
+        OptionalLong heapBefore = HeapProbe.liveBytes(pid);
         ProcessStats before = ProcessStats.read(pid);
         try (Fleet fleet = new Fleet(plan.http(), plan.clients(), plan.compress())) {
             fleet.open(plan.clients(), NOTHING, ns -> {});
-            OptionalLong heapAfter = Heap.liveBytes(pid);
+            OptionalLong heapAfter = HeapProbe.liveBytes(pid);
             ProcessStats after = ProcessStats.read(pid);
             Thread.sleep(plan.seconds() * 1000L);
             ProcessStats later = ProcessStats.read(pid);

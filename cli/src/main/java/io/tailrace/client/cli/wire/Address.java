@@ -18,7 +18,7 @@ public record Address(String host, int port) {
             }
         }
         if (addresses.isEmpty()) {
-            throw new Trouble("--server names no broker; write it as localhost:9092");
+            throw new CommandException("--server names no broker; write it as localhost:9092");
         }
         return addresses;
     }
@@ -45,7 +45,8 @@ public record Address(String host, int port) {
         } catch (NumberFormatException notOne) {
             // Said below.
         }
-        throw new Trouble("'" + digits + "' in '" + written + "' is no port; write the broker as localhost:9092");
+        throw new CommandException(
+                "'" + digits + "' in '" + written + "' is no port; write the broker as localhost:9092");
     }
 
     @Override

@@ -38,15 +38,15 @@ public final class Cluster implements AutoCloseable {
 
     /** Asks the first broker that answers of those that were told. What only the controller can do, brokers pass on to it. */
     public <R extends ApiMessage> R any(ApiMessage request, R answer) {
-        Trouble first = null;
+        CommandException first = null;
         for (Address address : told) {
             try {
                 return ask(address, request, answer);
-            } catch (Trouble trouble) {
+            } catch (CommandException trouble) {
                 first = first == null ? trouble : first;
             }
         }
-        throw first == null ? new Trouble("no broker is named") : first;
+        throw first == null ? new CommandException("no broker is named") : first;
     }
 
     /** Asks one node. */
@@ -56,11 +56,11 @@ public final class Cluster implements AutoCloseable {
         }
         Address address = nodes.get(id);
         if (address == null) {
-            throw new Trouble("there is no node " + id + "; tailrace nodes lists them");
+            throw new CommandException("there is no node " + id + "; tailrace nodes lists them");
         }
         try {
             return ask(address, request, answer);
-        } catch (Trouble trouble) {
+        } catch (CommandException trouble) {
             // Others may take over from a node that is gone.
             boolean isGone = trouble.getCause() instanceof ConnectException
                     || trouble.getCause() instanceof SocketTimeoutException;
@@ -69,7 +69,7 @@ public final class Cluster implements AutoCloseable {
                     ? trouble.getMessage()
                     : "node %d says it is at %s, but %s (see advertised.listeners)"
                             .formatted(id, address, trouble.getMessage().replaceFirst(";.*", ""));
-            throw new Trouble(sentence, trouble.getCause(), isGone || trouble.isPassing());
+            throw new CommandException(sentence, trouble.getCause(), isGone || trouble.isPassing());
         }
     }
 
@@ -86,7 +86,7 @@ public final class Cluster implements AutoCloseable {
                             new FindCoordinatorResponseData())
                     .coordinators()
                     .get(0);
-            Trouble.check("group " + group, found.errorCode(), found.errorMessage());
+            CommandException.check("group " + group, found.errorCode(), found.errorMessage());
             nodes.putIfAbsent(found.nodeId(), new Address(found.host(), found.port()));
             return found.nodeId();
         });
@@ -136,11 +136,11 @@ public final class Cluster implements AutoCloseable {
             return link.ask(request, answer);
         } catch (ConnectionLost lost) {
             throw isNew && security.login().isEmpty()
-                    ? new Trouble(
+                    ? new CommandException(
                             address + " closed the connection at the first question; if it asks for a login, add"
                                     + " --login NAME:PASSWORD",
                             lost)
-                    : new Trouble(lost.getMessage() + "; its log may say why", lost, true);
+                    : new CommandException(lost.getMessage() + "; its log may say why", lost, true);
         }
     }
 

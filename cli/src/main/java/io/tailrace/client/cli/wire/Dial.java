@@ -44,25 +44,26 @@ final class Dial {
         throw first == null ? new UnknownHostException(to.host()) : first;
     }
 
-    static Trouble trouble(Address at, IOException failure) {
+    static CommandException trouble(Address at, IOException failure) {
         if (failure instanceof UnknownHostException) {
-            return new Trouble("there is no host " + at.host() + "; name a broker with --server HOST:PORT", failure);
+            return new CommandException(
+                    "there is no host " + at.host() + "; name a broker with --server HOST:PORT", failure);
         }
         if (failure instanceof SSLException) {
-            return new Trouble(tls(at, String.valueOf(failure.getMessage())), failure);
+            return new CommandException(tls(at, String.valueOf(failure.getMessage())), failure);
         }
         if (failure instanceof ConnectException) {
-            return new Trouble(
+            return new CommandException(
                     "nothing listens on " + at
                             + "; start a broker with bin/tailrace start, or name one with --server HOST:PORT",
                     failure);
         }
         if (failure instanceof SocketTimeoutException) {
-            return new Trouble(
+            return new CommandException(
                     at + " does not answer; check the address and the firewall, or name another broker with --server",
                     failure);
         }
-        return new Trouble(
+        return new CommandException(
                 "cannot talk to " + at + ": " + failure.getMessage() + "; name another broker with --server", failure);
     }
 

@@ -61,11 +61,11 @@ final class Link implements AutoCloseable {
         }
         // Users have passwords for some mechanisms, and brokers take some. The password itself is shown only to one
         // that takes no other.
-        Trouble refused = null;
+        CommandException refused = null;
         for (String mechanism : List.of("SCRAM-SHA-512", "SCRAM-SHA-256")) {
             try {
                 return open(address, security, new Login(mechanism, login.user(), login.password()));
-            } catch (Trouble trouble) {
+            } catch (CommandException trouble) {
                 if (trouble.getCause() instanceof SaslAuthenticationException) {
                     refused = trouble;
                 } else if (!(trouble.getCause() instanceof UnsupportedSaslMechanismException)) {
@@ -93,7 +93,7 @@ final class Link implements AutoCloseable {
             return link;
         } catch (ConnectionLost lost) {
             close(socket);
-            throw new Trouble(lost.getMessage() + " while logging in; its log may say why", lost);
+            throw new CommandException(lost.getMessage() + " while logging in; its log may say why", lost);
         } catch (IOException failure) {
             close(socket);
             throw Dial.trouble(address, failure);
@@ -109,11 +109,11 @@ final class Link implements AutoCloseable {
             send(new ApiVersionsRequestData(), (short) 0);
             read(answer, (short) 18, (short) 0);
         } catch (SocketTimeoutException silent) {
-            throw new Trouble(
+            throw new CommandException(
                     address + " accepts connections and says nothing; is it a broker, and is it well? Its log may tell",
                     silent);
         } catch (EOFException closed) {
-            throw new Trouble(
+            throw new CommandException(
                     address
                             + " closed the connection at once; it may still be starting. If it wants TLS, add --tls; else see its log",
                     closed);
@@ -131,7 +131,7 @@ final class Link implements AutoCloseable {
             throw new ConnectionLost(address + " closed the connection", closed);
         } catch (SocketTimeoutException silent) {
             close();
-            throw new Trouble(
+            throw new CommandException(
                     "no answer from " + address + " in " + ANSWER_MS / 1000 + " s; its log may say why", silent);
         } catch (IOException lost) {
             close();
@@ -154,7 +154,7 @@ final class Link implements AutoCloseable {
         short newest = RequestVersions.newest(api);
         ApiVersion range = known.get(api);
         if (range == null || range.minVersion() > newest) {
-            throw new Trouble(
+            throw new CommandException(
                     "the broker at " + address + " cannot do this (request " + api + " of Kafka's protocol)",
                     new UnsupportedVersionException("request " + api));
         }
@@ -162,7 +162,7 @@ final class Link implements AutoCloseable {
         try {
             send(request, version);
         } catch (UnsupportedVersionException old) {
-            throw new Trouble("the broker at " + address + " is too old for this: " + old.getMessage(), old);
+            throw new CommandException("the broker at " + address + " is too old for this: " + old.getMessage(), old);
         }
         return version;
     }
@@ -187,13 +187,14 @@ final class Link implements AutoCloseable {
     private <R extends ApiMessage> R read(R answer, short api, short version) throws IOException {
         int size = in.readInt();
         if (size >>> 16 == TLS_ALERT) {
-            throw new Trouble(address + " wants TLS: add --tls");
+            throw new CommandException(address + " wants TLS: add --tls");
         }
         if (size == HTTP) {
-            throw new Trouble(address + " is a web server; brokers of Kafka's protocol mostly listen on port 9092");
+            throw new CommandException(
+                    address + " is a web server; brokers of Kafka's protocol mostly listen on port 9092");
         }
         if (size <= 0 || size > LONGEST_ANSWER) {
-            throw new Trouble(address + " does not speak Kafka's protocol; name a broker with --server");
+            throw new CommandException(address + " does not speak Kafka's protocol; name a broker with --server");
         }
         byte[] bytes = new byte[size];
         in.readFully(bytes);

@@ -26,7 +26,7 @@ public final class Retry {
         for (long pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * pauseMs)) {
             try {
                 return attempt.get();
-            } catch (Trouble trouble) {
+            } catch (CommandException trouble) {
                 if (!trouble.isPassing() || System.nanoTime() > deadlineNs) {
                     throw trouble;
                 }

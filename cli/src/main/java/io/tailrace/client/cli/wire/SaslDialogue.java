@@ -50,7 +50,7 @@ final class SaslDialogue {
                 challenge = show(token);
             }
         } catch (SaslException | NoSuchAlgorithmException failure) {
-            throw new Trouble("the login as " + login.user() + " failed: " + failure.getMessage(), failure);
+            throw new CommandException("the login as " + login.user() + " failed: " + failure.getMessage(), failure);
         }
     }
 
@@ -58,10 +58,11 @@ final class SaslDialogue {
         SaslHandshakeResponseData answer =
                 link.ask(new SaslHandshakeRequestData().setMechanism(mechanism), new SaslHandshakeResponseData());
         if (answer.errorCode() == Errors.ILLEGAL_SASL_STATE.code()) {
-            throw new Trouble("this broker asks for no login on that port; leave out --login (or security.protocol)");
+            throw new CommandException(
+                    "this broker asks for no login on that port; leave out --login (or security.protocol)");
         }
         if (answer.errorCode() != 0) {
-            throw new Trouble(
+            throw new CommandException(
                     "the broker takes logins by " + String.join(", ", answer.mechanisms()) + ", not " + mechanism
                             + "; choose one with -X sasl.mechanism=NAME",
                     new UnsupportedSaslMechanismException(mechanism));
@@ -83,7 +84,7 @@ final class SaslDialogue {
         SaslAuthenticateResponseData answer =
                 link.ask(new SaslAuthenticateRequestData().setAuthBytes(token), new SaslAuthenticateResponseData());
         if (answer.errorCode() != 0) {
-            throw new Trouble(
+            throw new CommandException(
                     "the broker does not let " + login.user() + " in: " + answer.errorMessage()
                             + "; check the name and the password",
                     new SaslAuthenticationException(answer.errorMessage()));

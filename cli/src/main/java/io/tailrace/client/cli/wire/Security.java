@@ -39,7 +39,7 @@ public final class Security {
         try {
             return ClientSecurity.of(mine).login();
         } catch (RuntimeException unusable) {
-            throw new Trouble(
+            throw new CommandException(
                     "the login cannot be read: " + unusable.getMessage() + " (--login NAME:PASSWORD is one)", unusable);
         }
     }
@@ -66,7 +66,7 @@ public final class Security {
             socket = (SSLSocket) context.getSocketFactory().createSocket(plain, to.host(), to.port(), true);
         } catch (GeneralSecurityException | IllegalArgumentException unusable) {
             plain.close();
-            throw new Trouble("the settings for TLS are of no use: " + unusable.getMessage(), unusable);
+            throw new CommandException("the settings for TLS are of no use: " + unusable.getMessage(), unusable);
         }
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm(

@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Members do not wait for each other: each one joins again until it has its target assignment. A member is removed if it does not join within
  * its rebalance timeout, or does not send SyncGroup after it joined.
  */
-record ClassicMembers(ConsumerRules rules, GroupTable groups, TopicCounts topics, ConsumerRebalance rebalance, Migration migration) {
+record ClassicMembers(
+        ConsumerRules rules, GroupTable groups, TopicCounts topics, ConsumerRebalance rebalance, Migration migration) {
 
     private static final String PROTOCOL_TYPE = "consumer";
 

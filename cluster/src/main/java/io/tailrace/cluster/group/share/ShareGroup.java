@@ -51,7 +51,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
     }
 
     void setTold(String memberId, int memberEpoch, int formerEpoch, NavigableSet<PartitionId> partitions) {
-        put(memberOrUnknown(memberId).told(memberEpoch, formerEpoch, partitions));
+        put(memberOrUnknown(memberId).withAssignment(memberEpoch, formerEpoch, partitions));
     }
 
     void removeMember(String memberId) {

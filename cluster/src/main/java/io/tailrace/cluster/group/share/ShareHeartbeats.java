@@ -178,7 +178,8 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         if (member.memberEpoch() == group.targetEpoch() && member.assigned().equals(target)) {
             return member;
         }
-        turn.persist(ShareRecords.told(group.groupId(), memberId, group.targetEpoch(), member.memberEpoch(), target));
+        turn.persist(ShareRecords.currentAssignment(
+                group.groupId(), memberId, group.targetEpoch(), member.memberEpoch(), target));
         return Objects.requireNonNull(group.member(memberId));
     }
 

@@ -48,7 +48,7 @@ public record ShareMember(
     }
 
     /** The member with an assignment from the log. */
-    ShareMember told(int nextEpoch, int former, NavigableSet<PartitionId> partitions) {
+    ShareMember withAssignment(int nextEpoch, int former, NavigableSet<PartitionId> partitions) {
         return new ShareMember(memberId, rackId, clientId, clientHost, topicNames, nextEpoch, former, partitions);
     }
 

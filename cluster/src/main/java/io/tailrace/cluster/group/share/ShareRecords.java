@@ -89,7 +89,7 @@ final class ShareRecords {
     }
 
     /** The current assignment of a member. */
-    static CoordinatorRecord told(
+    static CoordinatorRecord currentAssignment(
             String groupId, String memberId, int epoch, int formerEpoch, Collection<PartitionId> partitions) {
         ShareGroupCurrentMemberAssignmentValue value = new ShareGroupCurrentMemberAssignmentValue()
                 .setMemberEpoch(epoch)

@@ -6,7 +6,7 @@ import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.KafkaApi;
-import io.tailrace.broker.request.Patience;
+import io.tailrace.broker.request.LongPoll;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.bus.ApiCall;
 import io.vertx.core.Future;
@@ -95,7 +95,7 @@ public final class ApiCallVerticle extends VerticleBase {
                 NO_ADDRESS,
                 System.currentTimeMillis(),
                 context,
-                new Patience());
+                new LongPoll());
         return Future.succeededFuture()
                 .compose(now -> api.handle(asker, call.request()))
                 .compose(response -> response instanceof ShareFetchResponseData it

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
-import io.tailrace.broker.request.Patience;
+import io.tailrace.broker.request.LongPoll;
 import io.tailrace.broker.request.RequestContext;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;
@@ -57,7 +57,7 @@ public final class Asking {
                 dialled,
                 0,
                 null,
-                new Patience());
+                new LongPoll());
     }
 
     /** Allows everything but these operations on these resources. */

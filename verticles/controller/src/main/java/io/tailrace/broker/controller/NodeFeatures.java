@@ -47,7 +47,7 @@ public final class NodeFeatures {
     }
 
     /** What ApiVersions tells. */
-    public static BrokerFeatures told(ClusterImage image) {
+    public static BrokerFeatures advertised(ClusterImage image) {
         SortedMap<String, Range> supported = new TreeMap<>();
         LEVELS.forEach((name, levels) -> supported.put(name, new Range(levels.lowest(), levels.highest())));
         SortedMap<String, Short> finalized = new TreeMap<>(image.features());

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has members talk through a tunnel ({@link MemberLine}) that lies between the socket and all of Hazelcast's own protocol: what comes from somebody who is no node
+ * Has members talk through a tunnel ({@link MemberTlsTunnel}) that lies between the socket and all of Hazelcast's own protocol: what comes from somebody who is no node
  * never reaches it.
  */
 final class EncryptedMembers extends DefaultNodeContext {
@@ -56,10 +56,10 @@ final class EncryptedMembers extends DefaultNodeContext {
 
     /** Of a connection that this node has made, on a thread that has just waited for it. */
     private void initialize(Channel channel, ChannelInitializer hazelcast) throws Exception {
-        MemberLine line = channel.isClientMode()
-                ? MemberLine.dialled(
+        MemberTlsTunnel line = channel.isClientMode()
+                ? MemberTlsTunnel.dialled(
                         tls, channel.remoteSocketAddress() instanceof InetSocketAddress to && older.isOlder(to))
-                : MemberLine.accepted(tls);
+                : MemberTlsTunnel.accepted(tls);
         if (!channel.isClientMode()) {
             CompletableFuture.delayedExecutor(NodeTls.PATIENCE_MS, TimeUnit.MILLISECONDS)
                     .execute(() -> refuseUnlessProved(channel, line));
@@ -71,10 +71,10 @@ final class EncryptedMembers extends DefaultNodeContext {
 
     private final class Reading extends InboundHandler<ByteBuffer, ByteBuffer> {
 
-        private final MemberLine line;
+        private final MemberTlsTunnel line;
         private boolean asked;
 
-        Reading(MemberLine line) {
+        Reading(MemberTlsTunnel line) {
             this.line = line;
         }
 
@@ -122,7 +122,7 @@ final class EncryptedMembers extends DefaultNodeContext {
         }
     }
 
-    private static void refuseUnlessProved(Channel channel, MemberLine line) {
+    private static void refuseUnlessProved(Channel channel, MemberTlsTunnel line) {
         if (!channel.isClosed() && !line.isProved()) {
             refuse(channel, "it does not prove in time that it is a node");
             close(channel);
@@ -149,9 +149,9 @@ final class EncryptedMembers extends DefaultNodeContext {
 
     private static final class Writing extends OutboundHandler<ByteBuffer, ByteBuffer> {
 
-        private final MemberLine line;
+        private final MemberTlsTunnel line;
 
-        Writing(MemberLine line) {
+        Writing(MemberTlsTunnel line) {
             this.line = line;
         }
 

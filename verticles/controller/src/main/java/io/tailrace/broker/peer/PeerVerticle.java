@@ -204,7 +204,8 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     private void accepted(NetSocket socket) {
-        Caller.greet(vertx, secret, tls, socket, request -> answer(socket, request), () -> onCallerLeft.run());
+        InboundHandshake.greet(
+                vertx, secret, tls, socket, request -> answer(socket, request), () -> onCallerLeft.run());
     }
 
     private void answer(NetSocket socket, Buffer request) {
@@ -340,7 +341,7 @@ public final class PeerVerticle extends VerticleBase {
             socket = made;
             long handshake = vertx.setTimer(
                     NodeTls.PATIENCE_MS, any -> broken(to + " does not finish the handshake in time", null));
-            Introduction introduction = new Introduction(secret, tls, made);
+            OutboundHandshake introduction = new OutboundHandshake(secret, tls, made);
             PeerFrames[] frames = new PeerFrames[1];
             frames[0] = new PeerFrames(made, frame -> {
                 if (open) {

@@ -28,7 +28,7 @@ final class StreamDial {
     private final RecvByteBufAllocator reads;
     private final Promise<NetSocket> made;
     private @Nullable NetSocket socket;
-    private @Nullable Introduction introduction;
+    private @Nullable OutboundHandshake introduction;
     private @Nullable PeerFrames frames;
 
     private StreamDial(
@@ -79,7 +79,7 @@ final class StreamDial {
         socket = dialled;
         // Netty asks for it once, before the first read.
         ((NetSocketInternal) dialled).channelHandlerContext().channel().config().setRecvByteBufAllocator(reads);
-        introduction = new Introduction(secret, tls, dialled);
+        introduction = new OutboundHandshake(secret, tls, dialled);
         PeerFrames taken = new PeerFrames(dialled, this::take);
         frames = taken;
         dialled.handler(taken);
@@ -88,7 +88,7 @@ final class StreamDial {
     }
 
     private void take(Buffer frame) {
-        Introduction handshake = introduction;
+        OutboundHandshake handshake = introduction;
         if (handshake == null) {
             answered(frame);
             return;

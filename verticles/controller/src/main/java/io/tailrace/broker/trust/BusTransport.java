@@ -125,7 +125,7 @@ public final class BusTransport implements Transport, io.vertx.core.spi.transpor
             if (message instanceof Channel accepted
                     && listening.channel().localAddress() instanceof InetSocketAddress bound
                     && bound.getPort() == port) {
-                accepted.pipeline().addFirst(new BusDoor(tls, older));
+                accepted.pipeline().addFirst(new BusTlsHandler(tls, older));
             }
             listening.fireChannelRead(message);
         }

@@ -91,7 +91,7 @@ public final class NodeTls {
         }
         NodeTls made = new NodeTls(mode, client, server, identity);
         if (made.isOn()) {
-            Rehearsal.play(made.engine(true), made.engine(false));
+            TlsWarmUp.play(made.engine(true), made.engine(false));
         }
         return made;
     }

@@ -53,7 +53,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** A whole frame that there was no heap for; it is the next to be read. */
     private @Nullable ByteBuf waiting;
 
-    private final Farewell farewell = new Farewell();
+    private final GracefulClose gracefulClose = new GracefulClose();
     private boolean draining;
     private boolean closing;
     private boolean closed;
@@ -178,8 +178,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Requests that wait on purpose are to be answered now. */
-    void endPatience() {
-        inFlight.forEach(request -> request.context().patience().end());
+    void endLongPolls() {
+        inFlight.forEach(request -> request.context().longPoll().end());
     }
 
     /** The node stops: answers what is in hand or arrives until there is a moment with nothing to do, and closes then. */
@@ -188,7 +188,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (open != null) {
             AcceptGate.shut(open.channel().channel());
         }
-        endPatience();
+        endLongPolls();
         turn();
     }
 
@@ -228,7 +228,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             writeAnswered(here);
         }
         if (draining && isQuiet(here)) {
-            if (farewell.mayHangUp()) {
+            if (gracefulClose.mayHangUp()) {
                 closing = true;
                 here.outlet().end();
                 return;
@@ -239,17 +239,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void listenOnce(OpenConnection here) {
-        int requests = farewell.requestCount();
+        int requests = gracefulClose.requestCount();
         ScheduledFuture<?> unused = here.channel()
                 .executor()
                 .schedule(
                         () -> {
-                            if (farewell.requestCount() == requests) {
-                                farewell.onSilence();
+                            if (gracefulClose.requestCount() == requests) {
+                                gracefulClose.onSilence();
                                 turn();
                             }
                         },
-                        Farewell.SILENCE_MS,
+                        GracefulClose.SILENCE_MS,
                         TimeUnit.MILLISECONDS);
     }
 
@@ -311,11 +311,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         if (draining) {
-            request.context().patience().end();
+            request.context().longPoll().end();
         }
-        boolean sentAway = farewell.onRequest(parsed, draining);
+        boolean sentAway = gracefulClose.onRequest(parsed, draining);
         Future<? extends ApiMessage> response =
-                sentAway ? Farewell.refusal() : dispatcher.handle(request, parsed, here.state());
+                sentAway ? GracefulClose.refusal() : dispatcher.handle(request, parsed, here.state());
         request.worked(System.nanoTime() - request.startedNanos());
         response.onComplete(
                 message -> onLoop(here, () -> finished(here, request, message)),
@@ -332,7 +332,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private void failed(OpenConnection here, InFlightRequest request, AbstractRequest parsed, Throwable failure) {
         boolean isToldAlready = closing && ErrorResponses.isExpected(failure);
-        if (!Farewell.isRefusal(failure) && !isToldAlready) {
+        if (!GracefulClose.isRefusal(failure) && !isToldAlready) {
             services.failed(request, failure);
         }
         ApiMessage response = ErrorResponses.response(parsed, failure);
@@ -479,7 +479,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             waiting = null;
         }
         // Requests still with their handlers keep their memory until those are done; nobody will read the answers.
-        endPatience();
+        endLongPolls();
         inFlight.abandon(request -> drop(here, request));
         here.outlet().close();
         services.closed(remote);

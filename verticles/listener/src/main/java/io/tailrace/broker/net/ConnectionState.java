@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
-import io.tailrace.broker.request.Patience;
+import io.tailrace.broker.request.LongPoll;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.protocol.RequestHead;
 import io.vertx.core.Context;
@@ -90,6 +90,6 @@ final class ConnectionState {
                 dialled,
                 receivedMs,
                 context,
-                new Patience());
+                new LongPoll());
     }
 }

@@ -126,7 +126,7 @@ final class LoopConnections {
         }
         due.forEach(connection -> connection.sweep(nowMs));
         if (services.ports().memory().heap().isShort()) {
-            endPatience();
+            endLongPolls();
         }
         sweepWhileThereIsSomebody();
     }
@@ -137,9 +137,9 @@ final class LoopConnections {
     }
 
     /** Long polls hold heap for no better reason than that nothing happens; their clients ask again. */
-    private void endPatience() {
+    private void endLongPolls() {
         for (ClientConnection connection : Set.copyOf(connections)) {
-            connection.endPatience();
+            connection.endLongPolls();
         }
     }
 }

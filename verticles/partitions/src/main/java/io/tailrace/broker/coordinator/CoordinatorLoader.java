@@ -37,7 +37,13 @@ import org.apache.kafka.common.record.internal.Record;
  *
  * <p>File reads and decoding run on a worker thread; parts are handed over on the context.
  */
-record CoordinatorLoader(Bus bus, Context context, CoordinatorRecordCodec codec, PartitionKey partition, int leaderEpoch, Consumer<List<CoordinatorEvent.Entry>> part) {
+record CoordinatorLoader(
+        Bus bus,
+        Context context,
+        CoordinatorRecordCodec codec,
+        PartitionKey partition,
+        int leaderEpoch,
+        Consumer<List<CoordinatorEvent.Entry>> part) {
 
     private static final int PART_BYTES = 1 << 20;
     private static final long WAIT_MS = 10_000;

@@ -44,7 +44,7 @@ final class Followers {
     private final TouchedPartitions touched;
     private final ParkedReads reads;
     private final List<Waiting> waiting = new ArrayList<>();
-    private final Map<Integer, Copies> byLeader = new HashMap<>();
+    private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
     /** Why copies cannot go on, as it was logged: each tries again five times a second. */
     private final Map<PartitionKey, String> refusals = new HashMap<>();
@@ -87,14 +87,14 @@ final class Followers {
         }
     }
 
-    private Copies copies(int leaderId) {
-        return byLeader.computeIfAbsent(leaderId, first -> new Copies());
+    private FollowedPartitions copies(int leaderId) {
+        return byLeader.computeIfAbsent(leaderId, first -> new FollowedPartitions());
     }
 
     void step(HostedPartition partition, FollowerEvent event, long nowMs) {
         FollowerReplica follower = partition.follower();
         if (!partition.log().isOnline()) {
-            Copies.place(partition, null, false);
+            FollowedPartitions.place(partition, null, false);
             return;
         }
         try {
@@ -117,7 +117,8 @@ final class Followers {
         } catch (StorageException offline) {
             LOG.error("{}: the copy is offline", partition.log().topicPartition(), offline);
         } finally {
-            Copies.place(partition, follower.isFollowing() ? copies(follower.leaderId()) : null, follower.isAsking());
+            FollowedPartitions.place(
+                    partition, follower.isFollowing() ? copies(follower.leaderId()) : null, follower.isAsking());
             if (!follower.isFollowing()) {
                 refusals.remove(partition.key());
             }
@@ -200,7 +201,7 @@ final class Followers {
     void answer(HostedPartitions partitions, long nowMs) {
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
             Waiting turn = all.next();
-            Copies copies = copies(turn.leaderId);
+            FollowedPartitions copies = copies(turn.leaderId);
             if (copies.untold().stream().noneMatch(Followers::isBusy)) {
                 all.remove();
                 // What cannot be opened yet is looked for again.
@@ -214,7 +215,7 @@ final class Followers {
         return partition.follower().isSyncing() && partition.log().isOnline();
     }
 
-    private FollowerTurn.Reply reply(ShardLog shardLog, Copies copies, long latestMs, long nowMs) {
+    private FollowerTurn.Reply reply(ShardLog shardLog, FollowedPartitions copies, long latestMs, long nowMs) {
         int kept = copies.told();
         List<HostedPartition> untold = List.copyOf(copies.untold());
         List<FollowerTurn.Position> positions = new ArrayList<>(untold.size());

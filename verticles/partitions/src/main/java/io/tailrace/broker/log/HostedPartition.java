@@ -39,8 +39,8 @@ final class HostedPartition {
     /** The last stable offset when {@link #stableOffsetMoved} was last asked. */
     private long stableOffset = -1;
 
-    /** What is copied from the same leader; null while this is no copy. Kept by {@link Copies}. */
-    private @Nullable Copies copies;
+    /** What is copied from the same leader; null while this is no copy. Kept by {@link FollowedPartitions}. */
+    private @Nullable FollowedPartitions copies;
 
     private boolean told;
 
@@ -206,7 +206,7 @@ final class HostedPartition {
     }
 
     @Nullable
-    Copies copies() {
+    FollowedPartitions copies() {
         return copies;
     }
 
@@ -214,7 +214,7 @@ final class HostedPartition {
         return told;
     }
 
-    void copies(@Nullable Copies now, boolean isTold) {
+    void copies(@Nullable FollowedPartitions now, boolean isTold) {
         copies = now;
         told = isTold;
     }

@@ -101,7 +101,7 @@ public record FetchApi(
         }
         int minBytes = elsewhere.any() ? 0 : request.minBytes();
         Future<Read.Result[]> results = exchange.run(Math.min(minBytes, Math.min(request.maxBytes(), maxBytes)));
-        context.patience().onEnd(exchange::endWaiting);
+        context.longPoll().onEnd(exchange::endWaiting);
         return results.map(found -> fill(context, response, plan, image, elsewhere.apply(found), elsewhere));
     }
 

@@ -86,7 +86,7 @@ public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authoriz
         return split.ask(
                         parts -> new ListOffsets(isolation, parts),
                         ListOffsets.Reply::results,
-                        (answer, result) -> answer.setErrorCode(told(result.error(), context.apiVersion())
+                        (answer, result) -> answer.setErrorCode(errorFor(result.error(), context.apiVersion())
                                         .code())
                                 .setTimestamp(result.timestamp())
                                 .setOffset(result.offset())
@@ -113,7 +113,7 @@ public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authoriz
     }
 
     /** Clients older than OFFSET_NOT_AVAILABLE (KIP-207) know another retriable error. */
-    private static Errors told(Errors error, short version) {
+    private static Errors errorFor(Errors error, short version) {
         return error == Errors.OFFSET_NOT_AVAILABLE && version < FIRST_WITH_OFFSET_NOT_AVAILABLE
                 ? Errors.LEADER_NOT_AVAILABLE
                 : named(error);

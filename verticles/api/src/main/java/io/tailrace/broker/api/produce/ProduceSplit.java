@@ -233,7 +233,7 @@ final class ProduceSplit {
             BeginVerification.Start start = starts.get(i);
             Errors refusal = start.guard() == 0 ? start.refusal() : unconfirmed;
             if (refusal != Errors.NONE) {
-                refuse(shard.parts().remove(i), shard.answers().remove(i), told(refusal));
+                refuse(shard.parts().remove(i), shard.answers().remove(i), errorFor(refusal));
                 all = false;
             } else if (start.guard() != 0) {
                 TransactionTerms terms = TransactionTerms.verified(start.guard());
@@ -259,7 +259,7 @@ final class ProduceSplit {
         note(result.error());
         boolean isForgotten = result.error() == Errors.NONE && result.baseOffset() < 0;
         // Clients take this code for success without an offset.
-        answer.setErrorCode((isForgotten ? Errors.DUPLICATE_SEQUENCE_NUMBER : told(result.error())).code())
+        answer.setErrorCode((isForgotten ? Errors.DUPLICATE_SEQUENCE_NUMBER : errorFor(result.error())).code())
                 .setBaseOffset(result.baseOffset())
                 .setLogAppendTimeMs(result.logAppendTimeMs())
                 .setLogStartOffset(result.logStartOffset())
@@ -273,7 +273,7 @@ final class ProduceSplit {
     }
 
     /** A topic that was deleted on the way is unknown under the name that the request gave it. */
-    private Errors told(Errors error) {
+    private Errors errorFor(Errors error) {
         return error == Errors.UNKNOWN_TOPIC_ID && !byTopicId ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error;
     }
 

@@ -180,7 +180,7 @@ public record ShareFetchApi(
                 request.shareAcquireMode() == RECORD_LIMIT,
                 partitions);
         Future<ShareCall.Fetched> fetched = bus.askShare(fetch);
-        context.patience().onEnd(() -> endWaiting(groupId, memberId));
+        context.longPoll().onEnd(() -> endWaiting(groupId, memberId));
         return fetched.transform(reply -> acknowledged.map(errors -> {
             ShareCall.Fetched found =
                     reply.succeeded() ? reply.result() : lost(asked.size(), BusException.errorOf(reply.cause()));

@@ -35,23 +35,23 @@ final class StreamsDescriptions {
                 node.name(), node.nodeType(), node.sourceTopics(), node.sinkTopic(), node.stores(), node.successors());
     }
 
-    static StreamsGroupDescribeResponseData.TopologyDescription told(TopologyDescription description) {
+    static StreamsGroupDescribeResponseData.TopologyDescription toResponse(TopologyDescription description) {
         return new StreamsGroupDescribeResponseData.TopologyDescription()
                 .setSubtopologies(description.parts().stream()
                         .map(part -> new TopologyDescriptionSubtopology()
                                 .setSubtopologyId(part.subtopology())
                                 .setNodes(part.nodes().stream()
-                                        .map(StreamsDescriptions::told)
+                                        .map(StreamsDescriptions::toResponse)
                                         .toList()))
                         .toList())
                 .setGlobalStores(description.globalStores().stream()
                         .map(store -> new TopologyDescriptionGlobalStore()
-                                .setSource(told(store.source()))
-                                .setProcessor(told(store.processor())))
+                                .setSource(toResponse(store.source()))
+                                .setProcessor(toResponse(store.processor())))
                         .toList());
     }
 
-    private static TopologyDescriptionNode told(Node node) {
+    private static TopologyDescriptionNode toResponse(Node node) {
         return new TopologyDescriptionNode()
                 .setName(node.name())
                 .setNodeType(node.type())

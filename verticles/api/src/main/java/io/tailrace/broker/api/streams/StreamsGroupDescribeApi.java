@@ -107,7 +107,7 @@ public final class StreamsGroupDescribeApi implements KafkaApi<StreamsGroupDescr
         return found.description() == null
                 ? group.setTopologyDescriptionStatus(NOT_STORED)
                 : group.setTopologyDescriptionStatus(AVAILABLE)
-                        .setTopologyDescription(StreamsDescriptions.told(found.description()));
+                        .setTopologyDescription(StreamsDescriptions.toResponse(found.description()));
     }
 
     private static Member member(DescribedMember member) {

@@ -46,7 +46,7 @@ public record AddOffsetsToTxnApi(
                 .compose(found -> groups.partitionOf(request.groupId())
                         .map(partition -> add(context, request, partition))
                         .orElse(Future.succeededFuture(Errors.COORDINATOR_NOT_AVAILABLE)))
-                .map(error -> response(FencedProducers.told(error, context.apiVersion() >= 2)));
+                .map(error -> response(FencedProducers.errorFor(error, context.apiVersion() >= 2)));
     }
 
     private Future<Errors> add(RequestContext context, AddOffsetsToTxnRequestData request, TopicPartition partition) {

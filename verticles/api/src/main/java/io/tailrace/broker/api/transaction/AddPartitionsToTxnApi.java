@@ -110,8 +110,8 @@ public record AddPartitionsToTxnApi(TransactionCoordinators transactions, Metada
         return transactions
                 .ask(id, asked)
                 .map(reply -> reply.map(Done.class, Done::error, refusal -> refusal))
-                .map(error ->
-                        results(transaction.topics(), any -> FencedProducers.told(error, context.apiVersion() >= 2)));
+                .map(error -> results(
+                        transaction.topics(), any -> FencedProducers.errorFor(error, context.apiVersion() >= 2)));
     }
 
     private Errors refusal(RequestContext context, TopicPartition partition) {

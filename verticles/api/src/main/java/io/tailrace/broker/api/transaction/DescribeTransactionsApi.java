@@ -62,7 +62,7 @@ public record DescribeTransactionsApi(TransactionCoordinators transactions, Auth
                 .setTransactionalId(transaction.transactionalId())
                 .setProducerId(transaction.producerId())
                 .setProducerEpoch(transaction.producerEpoch())
-                .setTransactionState(transaction.status().told())
+                .setTransactionState(transaction.status().protocolName())
                 .setTransactionTimeoutMs(transaction.timeoutMs())
                 .setTransactionStartTimeMs(transaction.startMs());
         for (TopicPartition partition : transaction.partitions()) {

@@ -64,7 +64,7 @@ public record EndTxnApi(TransactionCoordinators transactions, ProducerIds produc
                 .ask(request.transactionalId(), end)
                 .map(reply -> reply.map(
                         Ended.class,
-                        ended -> response(FencedProducers.told(ended.error(), context.apiVersion() >= 2))
+                        ended -> response(FencedProducers.errorFor(ended.error(), context.apiVersion() >= 2))
                                 .setProducerId(ended.producerId())
                                 .setProducerEpoch(ended.producerEpoch()),
                         EndTxnApi::response));

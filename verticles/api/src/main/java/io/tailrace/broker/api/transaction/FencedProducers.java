@@ -9,7 +9,7 @@ final class FencedProducers {
     private FencedProducers() {}
 
     /** @param knows whether the version of the request has PRODUCER_FENCED; older clients know the stale epoch only */
-    static Errors told(Errors error, boolean knows) {
+    static Errors errorFor(Errors error, boolean knows) {
         return error == Errors.PRODUCER_FENCED && !knows ? Errors.INVALID_PRODUCER_EPOCH : error;
     }
 }

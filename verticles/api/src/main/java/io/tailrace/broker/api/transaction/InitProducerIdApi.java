@@ -76,7 +76,7 @@ public record InitProducerIdApi(
                         Begun.class,
                         begun -> begun.error() == Errors.NONE
                                 ? response(begun.producerId(), begun.producerEpoch())
-                                : refused(FencedProducers.told(begun.error(), context.apiVersion() >= 4)),
+                                : refused(FencedProducers.errorFor(begun.error(), context.apiVersion() >= 4)),
                         InitProducerIdApi::refused));
     }
 

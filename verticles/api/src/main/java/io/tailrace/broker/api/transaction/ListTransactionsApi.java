@@ -55,7 +55,7 @@ public record ListTransactionsApi(TransactionCoordinators transactions, Authoriz
         String pattern = request.transactionalIdPattern();
         Predicate<String> ids = pattern == null || pattern.isEmpty() ? any -> true : Pattern.compile(pattern)::matches;
         return transaction -> (request.stateFilters().isEmpty()
-                        || request.stateFilters().contains(transaction.status().told()))
+                        || request.stateFilters().contains(transaction.status().protocolName()))
                 && (request.producerIdFilters().isEmpty()
                         || request.producerIdFilters().contains(transaction.producerId()))
                 && (request.durationFilter() < 0
@@ -78,7 +78,7 @@ public record ListTransactionsApi(TransactionCoordinators transactions, Authoriz
                                         .setTransactionalId(transaction.transactionalId())
                                         .setProducerId(transaction.producerId())
                                         .setTransactionState(
-                                                transaction.status().told())));
+                                                transaction.status().protocolName())));
                         return Errors.NONE;
                     },
                     refusal -> refusal);

@@ -138,14 +138,15 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
                 : transactions.verify(request.transactionalId(), request.producerId(), request.producerEpoch(), home);
         return confirmed.compose(verified -> verified == Errors.NONE
                 ? commitVerified(context, request, offsets)
-                : Future.succeededFuture(Collections.nCopies(offsets.size(), told(context.apiVersion(), verified))));
+                : Future.succeededFuture(
+                        Collections.nCopies(offsets.size(), errorFor(context.apiVersion(), verified))));
     }
 
     /**
      * In words that clients know from this request. A coordinator that is only out of reach for a while is one that loads, on which they ask again; a
      * transaction that does not know of the offsets can still be aborted, and from version 4 on clients can be told (KIP-890).
      */
-    private static Errors told(short version, Errors verified) {
+    private static Errors errorFor(short version, Errors verified) {
         return switch (verified) {
             case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS, NETWORK_EXCEPTION ->
                 Errors.COORDINATOR_LOAD_IN_PROGRESS;

@@ -77,7 +77,7 @@ class AdminClientTest {
                 MutationQuota.none());
         ApiRegistry apis = ApiRegistry.of(
                 AdminApis.all(node, Authorizer.allowAll()),
-                () -> NodeFeatures.told(controller.image()),
+                () -> NodeFeatures.advertised(controller.image()),
                 () -> new NodeIdentity(ControllerAtHand.CLUSTER, 1));
         listener = new KafkaListener(
                 vertx,

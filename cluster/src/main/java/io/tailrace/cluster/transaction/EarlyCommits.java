@@ -15,7 +15,7 @@ import java.util.Map;
  *
  * <p>Soft state: another coordinator says it once more.
  */
-final class HastyCommits {
+final class EarlyCommits {
 
     /** By transactional id, who was told to ask again. */
     private final Map<String, ProducerIdentity> told = new HashMap<>();

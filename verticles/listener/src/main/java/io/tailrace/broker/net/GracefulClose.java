@@ -14,7 +14,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
  * connection may be closed in a moment without requests. Only one that is used to produce may have more on its way, and is listened to for
  * {@value #SILENCE_MS} ms first: less than producers wait before they try again.
  */
-final class Farewell {
+final class GracefulClose {
 
     private static final TimeoutException STOPS = new TimeoutException("the broker stops; try again");
 

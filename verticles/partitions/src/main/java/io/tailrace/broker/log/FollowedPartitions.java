@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * What a shard copies from one leader: the partitions that have something to tell it, or will have when a sync or a pause is over, and how many others
  * have told their position and wait for an answer.
  */
-final class Copies {
+final class FollowedPartitions {
 
     private final Set<HostedPartition> untold = new LinkedHashSet<>();
     private int told;
@@ -19,8 +19,8 @@ final class Copies {
      *
      * @param to null if it is no copy
      */
-    static void place(HostedPartition partition, @Nullable Copies to, boolean isTold) {
-        Copies from = partition.copies();
+    static void place(HostedPartition partition, @Nullable FollowedPartitions to, boolean isTold) {
+        FollowedPartitions from = partition.copies();
         if (from == to && (to == null || partition.isTold() == isTold)) {
             return;
         }

@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Clients whose transactions share an epoch, and whose requests may come late. */
-final class TimelyConnectionsTest {
+final class StaleRequestFilterTest {
 
     private static final int TRIALS = Integer.getInteger("tailrace.late.trials", 1_000);
 

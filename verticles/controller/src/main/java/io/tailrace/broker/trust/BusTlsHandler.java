@@ -18,19 +18,19 @@ import org.slf4j.LoggerFactory;
  * Stands before the event bus on a connection that somebody else has made. Who begins with TLS goes on with it, and has to show a node's certificate. Who does not is
  * let in only while there are nodes that cannot encrypt.
  */
-final class BusDoor extends ByteToMessageDecoder {
+final class BusTlsHandler extends ByteToMessageDecoder {
 
     /** The first byte of a TLS handshake. A message of the bus begins with its length, and none is that long. */
     static final byte TLS_HANDSHAKE = 22;
 
-    private static final Logger LOG = LoggerFactory.getLogger(BusDoor.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BusTlsHandler.class);
 
     private final NodeTls tls;
     private final OlderNodes older;
     private boolean asked;
     private @Nullable ScheduledFuture<?> silence;
 
-    BusDoor(NodeTls tls, OlderNodes older) {
+    BusTlsHandler(NodeTls tls, OlderNodes older) {
         this.tls = tls;
         this.older = older;
     }

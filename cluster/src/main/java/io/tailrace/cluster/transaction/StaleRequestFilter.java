@@ -16,7 +16,7 @@ import java.util.Map;
  *
  * <p>Soft state: after a change of coordinator each connection has to show once more that somebody is there.
  */
-final class TimelyConnections {
+final class StaleRequestFilter {
 
     /** A client has one connection to a coordinator, some have a few. */
     private static final int MOST = 8;

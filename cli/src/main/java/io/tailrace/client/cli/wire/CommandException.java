@@ -7,31 +7,31 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Why a command ends without having done its work: one sentence for who typed it, with what to do next. */
-public final class Trouble extends RuntimeException {
+public final class CommandException extends RuntimeException {
 
     private final boolean isPassing;
 
-    public Trouble(String sentence) {
+    public CommandException(String sentence) {
         this(sentence, null, false);
     }
 
-    public Trouble(String sentence, @Nullable Throwable cause) {
+    public CommandException(String sentence, @Nullable Throwable cause) {
         this(sentence, cause, false);
     }
 
     /** @param isPassing whether it may go well a moment later */
-    Trouble(String sentence, @Nullable Throwable cause, boolean isPassing) {
+    CommandException(String sentence, @Nullable Throwable cause, boolean isPassing) {
         super(sentence, cause, false, false);
         this.isPassing = isPassing;
     }
 
     /** What a broker refused, in its words if it has any. */
-    public static Trouble refused(String what, short code, @Nullable String told) {
+    public static CommandException refused(String what, short code, @Nullable String told) {
         Errors error = Errors.forCode(code);
         String why = told == null || told.isBlank() ? error.message() : told.strip();
         // Brokers mostly name it themselves.
         String name = what.substring(what.indexOf(' ') + 1);
-        return new Trouble(
+        return new CommandException(
                 (why.contains(name) ? why : what + ": " + why) + (why.contains("more nodes") ? "" : nextStep(error)),
                 null,
                 error.exception() instanceof RetriableException);

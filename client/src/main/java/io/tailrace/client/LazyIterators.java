@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Iterators that do their work when the next element is asked for, and none before: those of streams look ahead. */
-final class Lazily {
+final class LazyIterators {
 
-    private Lazily() {}
+    private LazyIterators() {}
 
     /** @param make may return null, which is an element like others */
     static <P, T> Iterator<@Nullable T> map(Iterable<P> all, Function<P, @Nullable T> make) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Who has dialled this node shows with the first byte what it speaks. It gets no further than that, or than a TLS handshake, unless it is a node.
  */
-final class MemberLine {
+final class MemberTlsTunnel {
 
     /** The first byte of a TLS handshake. */
     private static final byte TLS_HANDSHAKE = 22;
@@ -44,14 +44,14 @@ final class MemberLine {
     /** Decrypted, and not taken yet; to be read from. */
     private ByteBuffer decrypted = ByteBuffer.allocate(0);
 
-    private MemberLine(NodeTls tls, Speech speech) {
+    private MemberTlsTunnel(NodeTls tls, Speech speech) {
         this.tls = tls;
         this.speech = speech;
     }
 
     /** One that this node has made. */
-    static MemberLine dialled(NodeTls tls, boolean isPlain) {
-        MemberLine line = new MemberLine(tls, isPlain ? Speech.PLAIN : Speech.UNKNOWN);
+    static MemberTlsTunnel dialled(NodeTls tls, boolean isPlain) {
+        MemberTlsTunnel line = new MemberTlsTunnel(tls, isPlain ? Speech.PLAIN : Speech.UNKNOWN);
         if (!isPlain) {
             line.encrypt(true);
         }
@@ -59,8 +59,8 @@ final class MemberLine {
     }
 
     /** One that somebody else has made. */
-    static MemberLine accepted(NodeTls tls) {
-        return new MemberLine(tls, Speech.UNKNOWN);
+    static MemberTlsTunnel accepted(NodeTls tls) {
+        return new MemberTlsTunnel(tls, Speech.UNKNOWN);
     }
 
     private void encrypt(boolean dials) {

@@ -10,11 +10,11 @@ import javax.net.ssl.SSLException;
  * A handshake of a node with itself. The first one of a JVM takes many times as long as those that follow, and other nodes wait for an answer only for so long. So it is
  * done before anybody waits; and a JVM that cannot do it says so at once.
  */
-final class Rehearsal {
+final class TlsWarmUp {
 
     private static final int STEPS_MAX = 100;
 
-    private Rehearsal() {}
+    private TlsWarmUp() {}
 
     static void play(SSLEngine client, SSLEngine server) {
         int bytes = 2 * client.getSession().getPacketBufferSize();

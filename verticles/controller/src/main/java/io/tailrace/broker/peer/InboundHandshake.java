@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
  * Somebody who has dialled this node's cluster port: has to prove itself ({@link PeerFrames}) before anything it says is looked at. Who cannot is
  * named in the log, once, and hung up on. One event loop.
  */
-final class Caller {
+final class InboundHandshake {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Caller.class);
+    private static final Logger LOG = LoggerFactory.getLogger(InboundHandshake.class);
 
     private final Vertx vertx;
     private final PeerSecret secret;
@@ -28,7 +28,7 @@ final class Caller {
     private boolean proved;
     private boolean refused;
 
-    private Caller(
+    private InboundHandshake(
             Vertx vertx,
             PeerSecret secret,
             NodeTls tls,
@@ -59,7 +59,7 @@ final class Caller {
      */
     static void greet(
             Vertx vertx, PeerSecret secret, NodeTls tls, NetSocket socket, Consumer<Buffer> requests, Runnable onLeft) {
-        Caller caller = new Caller(vertx, secret, tls, socket, requests, onLeft);
+        InboundHandshake caller = new InboundHandshake(vertx, secret, tls, socket, requests, onLeft);
         PeerVerticle.send(socket, PeerFrames.MAGIC, Buffer.buffer(caller.nonce));
     }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param query parameters of the address
  * @param body empty if there is none
  */
-record Ask(Visitor visitor, List<String> path, Map<String, String> query, JsonObject body) {
+record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, JsonObject body) {
 
     String name() {
         return path.get(0);

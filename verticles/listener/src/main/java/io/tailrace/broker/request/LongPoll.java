@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One for each request. Belongs to the event loop of its connection.
  */
-public final class Patience {
+public final class LongPoll {
 
     private @Nullable Runnable answerNow;
     private boolean ended;

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Members of a {@link Tail} that look at it in the same way. Most often there is one: who asks for a key is seldom in company. */
-final class Cohort {
+final class FilterGroup {
 
     private static final TailMember[] NOBODY = {};
 
@@ -21,7 +21,7 @@ final class Cohort {
     /** Where those joined that joined while a pass was under way that may not know of them; null when there is none. */
     private @Nullable Map<TailMember, Position> joined;
 
-    Cohort(boolean isNew) {
+    FilterGroup(boolean isNew) {
         this.joined = isNew ? new HashMap<>(2) : null;
     }
 

@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The dialling side's part of the handshake ({@link PeerFrames}) on one connection. One event loop. */
-final class Introduction {
+final class OutboundHandshake {
 
     /** Where the handshake is after a frame. */
     enum State {
@@ -21,7 +21,7 @@ final class Introduction {
         WRONG_SECRET
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(Introduction.class);
+    private static final Logger LOG = LoggerFactory.getLogger(OutboundHandshake.class);
 
     private final PeerSecret secret;
     private final NodeTls tls;
@@ -30,7 +30,7 @@ final class Introduction {
     private byte @Nullable [] serverNonce;
     private boolean asksForTls;
 
-    Introduction(PeerSecret secret, NodeTls tls, NetSocket socket) {
+    OutboundHandshake(PeerSecret secret, NodeTls tls, NetSocket socket) {
         this.secret = secret;
         this.tls = tls;
         this.socket = socket;

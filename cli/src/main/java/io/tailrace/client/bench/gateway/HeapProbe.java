@@ -10,11 +10,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** What lives on the heap of another JVM, asked with the JDK's {@code jcmd}. */
-final class Heap {
+final class HeapProbe {
 
     private static final Pattern USED = Pattern.compile("used (\\d+)K");
 
-    private Heap() {}
+    private HeapProbe() {}
 
     /** Collects garbage there and tells what is left, in bytes; empty without a {@code jcmd}. */
     static OptionalLong liveBytes(long pid) throws IOException, InterruptedException {

@@ -10,7 +10,7 @@ import io.tailrace.gateway.log.Tails;
 import io.vertx.core.Vertx;
 
 /** What the subscriptions and publishers of one event loop share. */
-public record Loop(
+public record EventLoopServices(
         Vertx vertx,
         LogReads reads,
         LogSearch search,

@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class AskTest {
+final class AdminCallTest {
 
     private static boolean finds(String search, String text) {
-        return new Ask(null, List.of(), Map.of("search", search), new JsonObject())
+        return new AdminCall(null, List.of(), Map.of("search", search), new JsonObject())
                 .search()
                 .test(text);
     }
@@ -26,7 +26,7 @@ final class AskTest {
 
     @Test
     void theNameThatWasSearchedForComesFirst() {
-        Ask ask = new Ask(null, List.of(), Map.of("search", "Orders"), new JsonObject());
+        AdminCall ask = new AdminCall(null, List.of(), Map.of("search", "Orders"), new JsonObject());
         assertThat(Stream.of("all-orders", "orders-eu", "orders").sorted(ask.byRelevance()))
                 .containsExactly("orders", "orders-eu", "all-orders");
     }

@@ -7,16 +7,16 @@ import io.tailrace.client.cli.words.Verb;
 import java.util.List;
 
 /** {@code tailrace completion}. */
-final class Shells {
+final class CompletionCommand {
 
-    private Shells() {}
+    private CompletionCommand() {}
 
     static List<Verb> verbs() {
         return List.of(new Verb(
                 "completion",
                 "SHELL",
                 "Prints what has bash, zsh or fish complete commands. Such as: source <(tailrace completion bash)",
-                Shells::print));
+                CompletionCommand::print));
     }
 
     private static int print(TypedCommand call) {
