@@ -261,8 +261,8 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Work for a second sync thread that no append waits for: it makes the journal's files, and later frees them by syncing
-     * segments. To be asked for after {@link #endTurn}; its outcome is told as that of any ticket. One is out at a time.
+     * Work for a second sync thread that no append waits for: it makes the journal's files, frees them by syncing
+     * segments, and {@linkplain WriteBack writes unsynced logs back}. Call it after {@link #endTurn}, and report its outcome like that of any ticket. One is out at a time.
      */
     public SyncTicket backgroundTicket() {
         if (background != null) {
@@ -283,6 +283,7 @@ public final class ShardLog implements AutoCloseable {
                 }
             }
         }
+        state.writeBack().addTo(ticket);
         if (!ticket.isEmpty()) {
             background = ticket;
         }

@@ -27,6 +27,7 @@ final class ShardState {
     private final ArrayDeque<PartitionLog> unrecovered = new ArrayDeque<>();
     private final Removals removals = new Removals();
     private final FileRooms rooms = new FileRooms();
+    private final WriteBack writeBack = new WriteBack();
     private final LogsInMemory<LogState> inMemory;
     private final Set<TopicPartition> changed = new LinkedHashSet<>();
     private boolean isCheckpointDue;
@@ -91,6 +92,10 @@ final class ShardState {
     /** Logs that were written to and whose files are longer than they are. */
     FileRooms rooms() {
         return rooms;
+    }
+
+    WriteBack writeBack() {
+        return writeBack;
     }
 
     /** The whole checkpoint is to be part of the next ticket. */

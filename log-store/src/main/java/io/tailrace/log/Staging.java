@@ -258,6 +258,9 @@ final class Staging {
             if (!journaled) {
                 syncs.written(records, nowMs);
             }
+            if (!state.config().flush().syncsEveryBatch()) {
+                shard.writeBack().written(state.log(), bytes);
+            }
             if (!journaled || syncs.isSnapshotDue()) {
                 shard.unsynced().add(state.log());
             }

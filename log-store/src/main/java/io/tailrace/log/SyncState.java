@@ -9,6 +9,7 @@ final class SyncState {
     private long coveredEndOffset;
     private int truncations;
     private long unsyncedRecords;
+    private long dirtyBytes;
     private long unsyncedSinceMs = Long.MAX_VALUE;
     private boolean snapshotDue;
     private boolean isNew;
@@ -82,6 +83,16 @@ final class SyncState {
         unsyncedSinceMs = Math.min(unsyncedSinceMs, nowMs);
     }
 
+    /** @return the bytes that were written since the last sync or {@link WriteBack} */
+    long addDirtyBytes(int bytes) {
+        dirtyBytes += bytes;
+        return dirtyBytes;
+    }
+
+    void clearDirtyBytes() {
+        dirtyBytes = 0;
+    }
+
     /** The directory of the log has no durable name yet. */
     void created() {
         isNew = true;
@@ -120,6 +131,7 @@ final class SyncState {
     void collected() {
         isInTicket = true;
         unsyncedRecords = 0;
+        dirtyBytes = 0;
         unsyncedSinceMs = Long.MAX_VALUE;
         snapshotDue = false;
         filesChanged = false;

@@ -58,6 +58,11 @@ public final class Unsynced {
         clear();
     }
 
+    /** Hands out the files, each with a reference. They still count as unsynced. */
+    public void shareWith(Collection<SharedFile> target) {
+        files.forEach(handle -> target.add(handle.share()));
+    }
+
     public void clear() {
         files.forEach(Handle::unpin);
         files.clear();

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log;
+
+import io.tailrace.log.disk.StorageException;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Writes busy logs of unsynced topics to disk in small pieces.
+ *
+ * <p>The kernel would write half a minute of their data at once, and the syncs of all other topics would wait for that. A write-back makes no promise: the
+ * log's durable end stays where it is.
+ */
+final class WriteBack {
+
+    /** Some milliseconds of a disk's time. */
+    static final int PIECE_BYTES = 4 << 20;
+
+    private final Set<PartitionLog> due = new LinkedHashSet<>(0);
+
+    /** Notes bytes that were written to the log and that no sync will follow. */
+    void written(PartitionLog log, int bytes) {
+        if (log.state().syncs().addDirtyBytes(bytes) >= PIECE_BYTES) {
+            due.add(log);
+        }
+    }
+
+    /** Adds the files of the log that has waited longest. A ticket takes one log, so that other syncs get their turn between pieces. */
+    void addTo(SyncTicket ticket) {
+        Iterator<PartitionLog> logs = due.iterator();
+        if (!logs.hasNext()) {
+            return;
+        }
+        LogState log = logs.next().state();
+        logs.remove();
+        log.syncs().clearDirtyBytes();
+        if (log.fault() == null && log.inMemory() != null) {
+            try {
+                log.tickets().unsynced().shareWith(ticket.files(log.home()));
+            } catch (StorageException e) {
+                log.fail(e);
+            }
+        }
+    }
+}
