@@ -34,7 +34,9 @@ final class WriteBackTest {
             Logs.sync(shard, shard.backgroundTicket());
             assertThat(disk.syncs()).isGreaterThan(before);
         }
-        assertThat(log.state().syncs().syncedEndOffset()).as("a write-back makes no promise").isZero();
+        assertThat(log.state().syncs().syncedEndOffset())
+                .as("a write-back makes no promise")
+                .isZero();
     }
 
     @Test

@@ -78,7 +78,7 @@ public final class Bench {
                 List<Target> served = running.targets();
                 List<Workload> possible = possible(served, serving, err);
                 if (warm && !possible.isEmpty()) {
-                    rounds.warmUp(served, Suite.warmUp());
+                    rounds.warmUp(served, Suite.warmUp(possible));
                 }
                 for (Workload workload : possible) {
                     rounds.run(served, workload);

@@ -23,6 +23,8 @@ public final class Suite {
             Map.of("linger.ms", 5, "batch.size", 65536, "acks", "all", "enable.idempotence", true);
     private static final Map<String, Object> SMALL_BATCHES =
             Map.of("linger.ms", 5, "batch.size", 4096, "acks", "1", "enable.idempotence", false);
+    private static final Map<String, Object> SMALL_REPLICATED =
+            Map.of("linger.ms", 5, "batch.size", 1024, "acks", "all", "enable.idempotence", true);
     private static final int REPLICAS = 3;
     private static final Map<String, String> NEVER_SYNC = Map.of("flush.messages", Long.toString(Long.MAX_VALUE));
     private static final Map<String, String> ALWAYS_SYNC = Map.of("flush.messages", "1");
@@ -69,8 +71,13 @@ public final class Suite {
     /**
      * Brings a broker's just-in-time compiler up to speed; its figures are thrown away. Batches are small, as a compiler counts calls and not
      * bytes. Not scaled: it needs the same number of calls however short the run.
+     *
+     * @param workloads that follow. If one of them replicates, the warm-up does too, with 100,000 batches
      */
-    static Workload warmUp() {
+    static Workload warmUp(List<Workload> workloads) {
+        if (workloads.stream().anyMatch(workload -> workload.nodes() > 1)) {
+            return new ProduceWorkload("warm", 12, 100, 800_000, 8, SMALL_REPLICATED, REPLICAS, Map.of(), false);
+        }
         return new ProduceWorkload("warm", 12, 100, 1_000_000, 35, SMALL_BATCHES, Map.of(), true);
     }
 
