@@ -15,6 +15,7 @@
 
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-web</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

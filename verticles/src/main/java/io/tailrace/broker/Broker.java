@@ -42,6 +42,7 @@ import io.tailrace.broker.replication.ReplicaPorts;
 import io.tailrace.broker.replication.ReplicaServerVerticle;
 import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.request.ApiRegistry;
+import io.tailrace.broker.schemas.NodeRegistry;
 import io.tailrace.broker.time.Metronome;
 import io.tailrace.broker.transaction.TransactionCoordinatorVerticle;
 import io.tailrace.broker.trust.NodeTls;
@@ -123,6 +124,7 @@ public final class Broker {
     private final List<String> shards = new ArrayList<>();
     private final List<String> coordinators = new ArrayList<>();
     private final List<String> cleaners = new ArrayList<>();
+    private final NodeRegistry schemas;
     private final GatewayDeployment gateway;
     private volatile @Nullable KafkaListeners listeners;
     private final NodeMetrics metrics = new NodeMetrics();
@@ -163,6 +165,7 @@ public final class Broker {
                 metadata::setting,
                 metrics.listeners());
         this.nodes = new NodeApis(config.node().id(), bus, calls);
+        this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
         this.gateway = new GatewayDeployment(vertx, config);
     }
 
@@ -256,6 +259,7 @@ public final class Broker {
                 .compose(coordinating -> startTransactions())
                 .compose(coordinating -> startCleaner())
                 .compose(cleaning -> startScrub())
+                .onSuccess(scrubbing -> schemas.start())
                 .compose(scrubbing -> listen())
                 .onSuccess(listening -> membership.ifPresent(DirectMembership::begin))
                 .compose(this::startGateway)
@@ -275,7 +279,7 @@ public final class Broker {
         GroupLags lags = new GroupLags(new GroupCoordinators(bus, view, nodeId), bus, view, nodeId);
         Scrape scrape = new Scrape(vertx, bus, view, lags, metrics);
         GatewayDeployment.Peers peers = new GatewayDeployment.Peers(
-                new ClusterLogs(vertx, nodeId, bus, view, calls), new ClusterApis(nodeId, view, nodes));
+                new ClusterLogs(vertx, nodeId, bus, view, calls), new ClusterApis(nodeId, view, nodes), schemas);
         live.onChange(changed ->
                 gatekeeper.tls(config.http().webSocketListener()).ifPresent(tls -> gateway.renew(tls.toOptions())));
         return answerOtherNodes()
@@ -476,6 +480,7 @@ public final class Broker {
                 .compose(left -> stopAll(List.of(gateway.stop())))
                 .compose(closed -> stopAll(
                         Stream.ofNullable(listeners).map(KafkaListeners::close).toList()))
+                .compose(closed -> stopAll(List.of(schemas.stop())))
                 .compose(closed ->
                         stopAll(coordinators.stream().map(vertx::undeploy).toList()))
                 .compose(

@@ -21,6 +21,7 @@ import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -59,7 +60,7 @@ final class GatewayDeployment {
     }
 
     /** What there is beside this node. */
-    record Peers(LogShards logs, KafkaApis apis) {}
+    record Peers(LogShards logs, KafkaApis apis, SchemaRegistry registry) {}
 
     /**
      * How visitors come in.
@@ -78,6 +79,7 @@ final class GatewayDeployment {
                 config.node().id(),
                 http.host(),
                 http.port(),
+                http.registry().port(),
                 http.allowedOrigins(),
                 // As many may wait as are let in within a second.
                 new Admission.Terms(http.handshakesPerSecond(), http.handshakeBurst(), http.handshakesPerSecond()),
@@ -89,6 +91,7 @@ final class GatewayDeployment {
                 metadata,
                 door.access(),
                 peers.apis(),
+                peers.registry(),
                 new Visitor(NodeApis.NODE, "", door.access()),
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
@@ -125,6 +128,12 @@ final class GatewayDeployment {
     }
 
     private Future<OptionalInt> withoutIt(HttpConfig http, Throwable failure) {
+        if (http.registry().port() > 0) {
+            return Future.failedFuture(new IOException(
+                    "http.port and schema.registry.port: cannot listen on both " + http.host() + ":" + http.port()
+                            + " and :" + http.registry().port() + ": " + failure.getMessage(),
+                    failure));
+        }
         if (config.explicit().containsKey("http.port")) {
             return Future.failedFuture(new IOException(
                     "http.port: cannot listen on " + http.host() + ":" + http.port() + ": " + failure.getMessage()

@@ -10,6 +10,7 @@ import java.util.Optional;
  * What an operator can say about the gateway.
  *
  * @param port 0 to let the system choose one
+ * @param registryPort a second port, for the schema registry alone; 0 for none
  * @param allowedOrigins pages of which other origins may connect, as browsers write them ({@code https://example.org}); {@code *} for all
  * @param handshakes how fast each event loop opens WebSockets
  * @param compresses whether records are compressed for clients that want it
@@ -20,6 +21,7 @@ public record GatewayConfig(
         int nodeId,
         String host,
         int port,
+        int registryPort,
         List<String> allowedOrigins,
         Admission.Terms handshakes,
         boolean compresses,

@@ -10,6 +10,7 @@ import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -30,6 +31,7 @@ public record GatewayPorts(
         MetadataView metadata,
         Access access,
         KafkaApis apis,
+        SchemaRegistry registry,
         Visitor node,
         PublishSessions sessions,
         TailReaders tails,

@@ -94,6 +94,7 @@ public final class GatewayVerticle extends VerticleBase {
                     loop,
                     assets,
                     admin,
+                    ports.registry(),
                     ports.telling().scrape(),
                     ports.telling().troubles(),
                     ports.sessions(),
@@ -102,7 +103,8 @@ public final class GatewayVerticle extends VerticleBase {
             Listener made = new Listener(vertx, config.host(), rules, ports.metadata(), served);
             listener = made;
             return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
-                    .onSuccess(onListening::accept);
+                    .onSuccess(onListening::accept)
+                    .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
         });
     }
 

@@ -15,9 +15,10 @@ public final class Addresses {
     private static final String CONTROLLER = "controller.";
     private static final String GATEWAY = "gateway.";
     private static final String PRESENCE = "presence.";
+    private static final String SCHEMAS = "schemas.";
 
     /** All that is clustered, each with a node's id behind it. */
-    private static final List<String> CLUSTERED = List.of(CONTROLLER, GATEWAY, PRESENCE);
+    private static final List<String> CLUSTERED = List.of(CONTROLLER, GATEWAY, PRESENCE, SCHEMAS);
 
     private Addresses() {}
 
@@ -59,6 +60,11 @@ public final class Addresses {
     /** Where a node learns which subscribers of other nodes are present. Clustered; nodes of releases before it have no such address. */
     public static String presence(int node) {
         return PRESENCE + node;
+    }
+
+    /** Where the leader of {@code _schemas} takes changes to the registry. Clustered; nodes of releases before it have no such address. */
+    public static String schemas(int node) {
+        return SCHEMAS + node;
     }
 
     /** Where a node takes commands for the controller, should it be it. Clustered. */

@@ -10,7 +10,8 @@ class AddressesTest {
 
     @Test
     void everyClusteredAddressTellsItsNode() {
-        assertThat(List.of(Addresses.controller(12), Addresses.gateway(12), Addresses.presence(12)))
+        assertThat(List.of(
+                        Addresses.controller(12), Addresses.gateway(12), Addresses.presence(12), Addresses.schemas(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))
                 .allSatisfy(address -> assertThat(Addresses.nodeOf(address)).hasValue(12));
     }

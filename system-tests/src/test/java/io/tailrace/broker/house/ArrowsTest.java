@@ -83,6 +83,7 @@ final class ArrowsTest {
             "access",
             "metrics",
             "gateway",
+            "schemas",
             "kafkatools",
             "",
             "command");

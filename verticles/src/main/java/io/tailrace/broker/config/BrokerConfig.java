@@ -4,6 +4,7 @@ package io.tailrace.broker.config;
 import io.tailrace.cluster.controller.InternalTopic;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Everything an operator set, checked, by area. {@link ConfigLoader} makes it.
@@ -27,10 +28,15 @@ public record BrokerConfig(
         Map<String, String> explicit,
         List<String> warnings) {
 
-    /** The topics in which coordinators keep their state. */
+    /** The topics in which coordinators and the schema registry keep their state. */
     public List<InternalTopic> internalTopics() {
-        return List.of(
-                groups.offsetsTopic(), transactions.stateTopic(), groups.share().stateTopic());
+        return Stream.concat(
+                        Stream.of(
+                                groups.offsetsTopic(),
+                                transactions.stateTopic(),
+                                groups.share().stateTopic()),
+                        http.registry().topics().stream())
+                .toList();
     }
 
     /**

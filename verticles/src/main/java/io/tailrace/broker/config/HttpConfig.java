@@ -31,7 +31,8 @@ public record HttpConfig(
         Optional<OpenIdConfig> login,
         boolean compresses,
         Optional<ListenerAddress> advertised,
-        Optional<String> developmentTopic) {
+        Optional<String> developmentTopic,
+        RegistryConfig registry) {
 
     /** The name under which nodes register where Kafka's protocol is served over WebSocket. */
     public static final String WEB_SOCKET = "WEBSOCKET";
@@ -143,7 +144,8 @@ public record HttpConfig(
                         : Optional.empty(),
                 settings.get(COMPRESSION),
                 settings.get(ADVERTISED).flatMap(text -> advertised(settings, text, encrypts, asksForPassword)),
-                settings.get(DEVELOPMENT_TOPIC));
+                settings.get(DEVELOPMENT_TOPIC),
+                RegistryConfig.from(settings));
     }
 
     private static boolean encrypts(Settings settings, List<ListenerAddress> listeners) {

@@ -33,7 +33,8 @@ public final class KnownKeys {
             new Section("Fetching", FetchConfig.KEYS),
             new Section("Metadata", MetadataConfig.KEYS),
             new Section("Other nodes", ClusterConfig.KEYS),
-            new Section("HTTP", HttpConfig.KEYS));
+            new Section("HTTP", HttpConfig.KEYS),
+            new Section("Schema registry", RegistryConfig.KEYS));
 
     /** Names of Kafka's past, and the names they are read as. */
     static final Map<String, String> ALIASES = Map.of("broker.id", "node.id", "log.dir", "log.dirs");

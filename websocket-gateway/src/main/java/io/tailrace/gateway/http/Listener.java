@@ -6,6 +6,7 @@ import io.tailrace.gateway.KafkaSockets;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.admin.AdminRoutes;
 import io.tailrace.gateway.presence.Presence;
+import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
@@ -23,6 +24,7 @@ import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The HTTP server of one event loop, with all that hangs on it. */
 public final class Listener {
@@ -39,6 +41,8 @@ public final class Listener {
     private static final long LEAST_SPREAD_MS = 2_000;
 
     private final HttpServer server;
+    private final Supplier<HttpServer> registryServers;
+    private volatile @Nullable HttpServer registryServer;
     private final KafkaSockets.Loop kafka;
     private final Admission admission;
     private final Limits limits = Limits.defaults();
@@ -67,6 +71,7 @@ public final class Listener {
             EventLoopServices loop,
             Assets assets,
             AdminRoutes admin,
+            SchemaRegistry registry,
             Supplier<Future<String>> scrape,
             Supplier<Future<List<String>>> troubles,
             PublishSessions sessions,
@@ -97,9 +102,15 @@ public final class Listener {
                 rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());
         Handshakes handshakes = new Handshakes(vertx, shared, admission, whom, served.kafka());
         Router router = HttpSite.router(vertx, shared, whom, served);
+        RegistrySite registry = new RegistrySite(vertx, shared.reception(), whom, served.registry());
+        this.registryServers = () -> vertx.createHttpServer(options(rules.tls()))
+                .connectionHandler(served.newcomers())
+                .requestHandler(registry::handle);
         server.requestHandler(request -> {
             if (Handshakes.isOne(request)) {
                 handshakes.onRequest(request);
+            } else if (RegistrySite.isFor(request)) {
+                registry.handle(request);
             } else {
                 router.handle(request);
             }
@@ -140,7 +151,9 @@ public final class Listener {
 
     /** Encrypts connections that come from now on in this way. */
     public Future<Boolean> renew(ServerSSLOptions tls) {
-        return server.updateSSLOptions(tls, true);
+        HttpServer second = registryServer;
+        return server.updateSSLOptions(tls, true)
+                .compose(done -> second == null ? Future.succeededFuture(done) : second.updateSSLOptions(tls, true));
     }
 
     /** @return the port in use */
@@ -148,9 +161,22 @@ public final class Listener {
         return server.listen(port, host).map(HttpServer::actualPort);
     }
 
+    /** Serves the schema registry on a port of its own too, unless that is 0. */
+    public Future<?> listenForRegistry(int port, String host) {
+        if (port == 0) {
+            return Future.succeededFuture();
+        }
+        HttpServer second = registryServers.get();
+        registryServer = second;
+        return second.listen(port, host);
+    }
+
     /** Says goodbye to everybody. */
     public Future<Void> close() {
         pulse.drain(Math.max(LEAST_SPREAD_MS, admission.spreadMs(pulse.size())));
-        return kafka.drain().eventually(server::close);
+        HttpServer second = registryServer;
+        return kafka.drain()
+                .eventually(server::close)
+                .eventually(() -> second == null ? Future.succeededFuture() : second.close());
     }
 }

@@ -194,13 +194,17 @@ final class Reception {
 
     /** Says why; has a browser ask its user, unless it was a token that did not do, or the user logs in elsewhere. */
     void refuse(HttpServerRequest request, Throwable why) {
-        String told = token(request) != null
+        request.response().putHeader("www-authenticate", challenge(request));
+        Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));
+        request.resume();
+    }
+
+    /** Returns the header {@code WWW-Authenticate} for a request that could not log in. */
+    String challenge(HttpServerRequest request) {
+        return token(request) != null
                 ? "Bearer error=\"invalid_token\""
                 : access.loginService().isPresent()
                         ? "Bearer realm=\"Tailrace\""
                         : "Basic realm=\"Tailrace\", charset=\"UTF-8\"";
-        request.response().putHeader("www-authenticate", told);
-        Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));
-        request.resume();
     }
 }

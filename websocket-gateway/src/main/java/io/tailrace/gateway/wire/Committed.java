@@ -13,18 +13,18 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  * Tells which stored batches are for readers of committed records: not transaction markers, and not what an aborted transaction wrote. To be
  * asked about each batch of one read, in offset order.
  */
-final class Committed {
+public final class Committed {
 
     private final List<AbortedTransaction> aborted;
     private final Set<Long> aborting = new HashSet<>();
     private int abortedSeen;
 
     /** @param aborted as told by the read */
-    Committed(List<AbortedTransaction> aborted) {
+    public Committed(List<AbortedTransaction> aborted) {
         this.aborted = aborted;
     }
 
-    boolean hides(RecordBatch batch) {
+    public boolean hides(RecordBatch batch) {
         while (abortedSeen < aborted.size() && aborted.get(abortedSeen).firstOffset() <= batch.lastOffset()) {
             aborting.add(aborted.get(abortedSeen++).producerId());
         }

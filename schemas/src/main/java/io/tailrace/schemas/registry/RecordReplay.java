@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas.registry;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** Applies records of {@code _schemas} to the state. Schemas are not parsed: old registries accepted some that are invalid today. */
+public final class RecordReplay {
+
+    private static final String HIGHEST_IDS = "highestIds";
+    private static final int MD5_BYTES = 16;
+
+    private RecordReplay() {}
+
+    /** @throws RegistryException if the record is malformed; later records can still be applied */
+    public static void apply(RegistryState state, RegistryRecord record, long timeMs) {
+        RecordKey.parse(record.key()).ifPresent(key -> {
+            String value = record.value();
+            if (value == null) {
+                remove(state, key);
+            } else {
+                set(state, key, RegistryJson.parse(value), timeMs);
+            }
+            if (!key.text().equals(record.key())) {
+                state.setSpelling(key, record.key(), value != null);
+            }
+        });
+    }
+
+    private static void remove(RegistryState state, RecordKey key) {
+        if (key.type() == RecordKey.Type.SCHEMA) {
+            state.version(key.subject(), key.version()).ifPresent(state::remove);
+        } else {
+            state.setValue(key, null);
+        }
+    }
+
+    private static void set(RegistryState state, RecordKey key, ObjectNode value, long timeMs) {
+        switch (key.type()) {
+            case SCHEMA -> setSchema(state, key, value, timeMs);
+            case CONFIG, MODE -> state.setValue(key, RegistryJson.text(value));
+            case DELETE_SUBJECT -> {
+                state.softDelete(key.subject(), RegistryJson.integer(value, "version"));
+                state.setValue(key, "");
+            }
+            case CLEAR_SUBJECT ->
+                state.allVersions()
+                        .filter(it -> it.deleted() && SubjectName.covers(key.subject(), it.subject()))
+                        .toList()
+                        .forEach(state::remove);
+            case NOOP ->
+                value.path(HIGHEST_IDS)
+                        .properties()
+                        .forEach(it ->
+                                state.raiseHighestId(it.getKey(), it.getValue().asInt()));
+        }
+    }
+
+    private static void setSchema(RegistryState state, RecordKey key, ObjectNode value, long timeMs) {
+        String context = SubjectName.contextOf(key.subject()).intern();
+        int id = RegistryJson.integer(value, "id");
+        state.raiseHighestId(context, id); // also if the rest is unreadable: records may have this id
+        SchemaContent content = SchemaContent.of(value);
+        StoredSchema schema = new StoredSchema(context, id, storedGuid(value).orElseGet(content::guid), content);
+        state.put(key.subject(), key.version(), schema, value.path("deleted").asBoolean(), timeMs);
+    }
+
+    /** Headers of existing records have the GUID that the schema's first registry gave it. */
+    private static Optional<UUID> storedGuid(JsonNode value) {
+        try {
+            return Optional.of(Base64.getDecoder().decode(RegistryJson.string(value, "md5")))
+                    .filter(md5 -> md5.length == MD5_BYTES)
+                    .map(SchemaContent::guid);
+        } catch (IllegalArgumentException notBase64) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the record that stores a version. */
+    static RegistryRecord recordOf(SubjectVersion version) {
+        StoredSchema schema = version.schema();
+        ObjectNode value = RegistryJson.object()
+                .put("subject", version.subject())
+                .put("version", version.version())
+                .put("id", schema.id());
+        UUID guid = schema.guid();
+        if (!guid.equals(schema.content().guid())) {
+            ByteBuffer md5 = ByteBuffer.allocate(MD5_BYTES)
+                    .putLong(guid.getMostSignificantBits())
+                    .putLong(guid.getLeastSignificantBits());
+            value.put("md5", Base64.getEncoder().encodeToString(md5.array()));
+        }
+        return RecordKey.of(version).with(schema.content().addTo(value).put("deleted", version.deleted()));
+    }
+
+    /** Returns the record that keeps the highest ids when compaction removes their schemas. */
+    static RegistryRecord highestIds(RegistryState state) {
+        ObjectNode value = RegistryJson.object();
+        ObjectNode ids = value.putObject(HIGHEST_IDS);
+        new TreeMap<>(state.highestIds()).forEach(ids::put);
+        return RecordKey.HIGHEST_IDS.with(value);
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas.registry;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.schemas.SchemaType;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Schemas and lists as responses have them. */
+final class SchemaBodies {
+
+    /** Of a list; a client pages through a longer one. */
+    static final int MAX_LIST_CHARS = 4 << 20;
+
+    private SchemaBodies() {}
+
+    static ObjectNode registered(RegistryCall call, SubjectVersion version) {
+        ObjectNode json = RegistryJson.object().put("id", version.schema().id());
+        return call.request().acceptsNewFields()
+                ? add(call, version.schema(), json.put("version", version.version()))
+                : json;
+    }
+
+    static ObjectNode schema(RegistryCall call, StoredSchema schema) {
+        return add(call, schema, RegistryJson.object());
+    }
+
+    static ObjectNode version(RegistryCall call, SubjectVersion version) {
+        ObjectNode json = RegistryJson.object()
+                .put("subject", version.subject())
+                .put("version", version.version())
+                .put("id", version.schema().id());
+        add(call, version.schema(), json);
+        return call.request().acceptsNewFields()
+                ? json.put("ts", version.timeMs()).put("deleted", version.deleted())
+                : json;
+    }
+
+    private static ObjectNode add(RegistryCall call, StoredSchema schema, ObjectNode json) {
+        if (call.request().acceptsNewFields()) {
+            json.put("guid", schema.guid().toString());
+        }
+        return schema.content().addTo(json).put("schema", text(call, schema));
+    }
+
+    /** Returns the text in the format that a read asks for. */
+    static String text(RegistryCall call, StoredSchema schema) {
+        String format = call.parameter("format");
+        if (format.equals("serialized") && schema.type() == SchemaType.PROTOBUF) {
+            return call.parsed().get(call.state(), schema).serializedText();
+        }
+        if (format.equals("resolved") && schema.type() == SchemaType.AVRO) {
+            return call.parsed().get(call.state(), schema).inlinedText();
+        }
+        return schema.text();
+    }
+
+    /** Returns the page of a list that {@code offset} and {@code limit} select. A negative limit means none. */
+    static <T> RegistryDecision list(RegistryCall call, Stream<T> items, Function<T, JsonNode> form) {
+        int limit = count(call, "limit", -1);
+        StringBuilder body = new StringBuilder("[");
+        items.skip(Math.max(0, count(call, "offset", 0)))
+                .limit(limit < 0 ? Long.MAX_VALUE : limit)
+                .forEachOrdered(item -> {
+                    body.append(body.length() > 1 ? "," : "").append(RegistryJson.text(form.apply(item)));
+                    if (body.length() > MAX_LIST_CHARS) {
+                        throw RegistryError.TOO_LARGE.because("The list has more than " + MAX_LIST_CHARS
+                                + " characters; request parts of it with offset and limit");
+                    }
+                });
+        return RegistryDecision.respond(body.append(']').toString());
+    }
+
+    private static int count(RegistryCall call, String name, int fallback) {
+        String text = call.parameter(name);
+        return text.isEmpty()
+                ? fallback
+                : RegistryCall.number(text)
+                        .orElseThrow(() ->
+                                RegistryError.BAD_REQUEST.because("The parameter '" + name + "' must be an integer"));
+    }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas.registry;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Requests that read a schema by its id or GUID. A client may read a schema if it may read a version that has it. */
+final class SchemaReads {
+
+    private SchemaReads() {}
+
+    static RegistryDecision schema(RegistryCall call) {
+        StoredSchema schema = byId(call);
+        ObjectNode json = SchemaBodies.schema(call, schema);
+        if (call.flag("fetchMaxId")) {
+            json.put("maxId", call.state().highestIds().get(schema.context()));
+        }
+        return RegistryDecision.respond(json);
+    }
+
+    static RegistryDecision text(RegistryCall call) {
+        return RegistryDecision.respond(SchemaBodies.text(call, byId(call)));
+    }
+
+    static RegistryDecision subjects(RegistryCall call) {
+        return SchemaBodies.list(call, uses(call).map(SubjectVersion::subject).distinct(), TextNode::valueOf);
+    }
+
+    static RegistryDecision versions(RegistryCall call) {
+        return SchemaBodies.list(call, uses(call), it -> RegistryJson.object()
+                .put("subject", it.subject())
+                .put("version", it.version()));
+    }
+
+    private static Stream<SubjectVersion> uses(RegistryCall call) {
+        StoredSchema schema = byId(call);
+        return call.state()
+                .allVersions()
+                .filter(it -> it.schema() == schema && SubjectReads.isListed(call, it))
+                .sorted(SubjectReads.IN_ORDER);
+    }
+
+    static RegistryDecision byGuid(RegistryCall call) {
+        List<StoredSchema> found;
+        try {
+            found = call.state().byGuid(UUID.fromString(call.places().getFirst()));
+        } catch (IllegalArgumentException noGuid) {
+            throw notFound(call);
+        }
+        if (found.isEmpty()) {
+            throw notFound(call);
+        }
+        requireReadable(call, it -> found.contains(it.schema()));
+        return RegistryDecision.respond(SchemaBodies.schema(call, found.getFirst()));
+    }
+
+    private static StoredSchema byId(RegistryCall call) {
+        String given = call.parameter("subject");
+        String subject = SubjectName.isQualified(given) ? given : SubjectName.in(call.context(), given);
+        StoredSchema schema = RegistryCall.number(call.places().getFirst())
+                .flatMap(id -> call.state().byId(subject, id))
+                .orElseThrow(() -> notFound(call));
+        requireReadable(call, it -> it.schema() == schema);
+        return schema;
+    }
+
+    private static void requireReadable(RegistryCall call, Predicate<SubjectVersion> hasIt) {
+        if (call.state().allVersions().anyMatch(it -> hasIt.test(it) && call.sees(it.subject()))
+                || call.isReferenced(hasIt)) {
+            return;
+        }
+        SubjectVersion hidden =
+                call.state().allVersions().filter(hasIt).findFirst().orElseThrow(() -> notFound(call));
+        // The audit log gets the topic; the client must not learn its name.
+        if (!call.rights().may(RegistryRights.Operation.DESCRIBE, SubjectName.topicOf(hidden.subject()))) {
+            throw RegistryError.FORBIDDEN.because(
+                    "Reading schema " + call.places().getFirst()
+                            + " needs the permission DESCRIBE on the topic of a subject that has it");
+        }
+    }
+
+    private static RegistryException notFound(RegistryCall call) {
+        return RegistryError.SCHEMA_NOT_FOUND.because("Schema " + call.places().getFirst() + " not found");
+    }
+}

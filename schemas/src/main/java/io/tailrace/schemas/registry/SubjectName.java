@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas.registry;
+
+import java.util.regex.Pattern;
+
+/** Names of subjects: {@code orders-value} in the default context, {@code :.team:orders-value} in the context {@code .team}. */
+public final class SubjectName {
+
+    /** The context of subjects that name none. */
+    public static final String DEFAULT_CONTEXT = ".";
+
+    private static final String QUALIFIER = ":.";
+    private static final int MAX_CHARS = 1_000;
+    private static final Pattern CONTEXT = Pattern.compile("\\.[A-Za-z0-9._-]{0,254}");
+
+    private SubjectName() {}
+
+    /** Returns the topic that grants the rights on a subject: the name without context, and without {@code -key} or {@code -value}. */
+    public static String topicOf(String subject) {
+        String name = plain(subject);
+        return name.endsWith("-value") || name.endsWith("-key") ? name.substring(0, name.lastIndexOf('-')) : name;
+    }
+
+    public static String contextOf(String subject) {
+        if (!isQualified(subject)) {
+            return DEFAULT_CONTEXT;
+        }
+        int end = subject.indexOf(':', 1);
+        return subject.substring(1, end < 0 ? subject.length() : end);
+    }
+
+    static boolean isQualified(String subject) {
+        return subject.startsWith(QUALIFIER);
+    }
+
+    /** Returns the name within the context; empty if the subject stands for a whole context. */
+    static String plain(String subject) {
+        if (!isQualified(subject)) {
+            return subject;
+        }
+        int end = subject.indexOf(':', 1);
+        return end < 0 ? "" : subject.substring(end + 1);
+    }
+
+    /** Returns the stored form of a name. A name without a context gets the given one. */
+    static String in(String context, String subject) {
+        String own = isQualified(subject) ? contextOf(subject) : context;
+        return own.equals(DEFAULT_CONTEXT) ? plain(subject) : ":" + own + ":" + plain(subject);
+    }
+
+    /** Whether a scope is this subject or its whole context. */
+    static boolean covers(String scope, String subject) {
+        return plain(scope).isEmpty() ? contextOf(scope).equals(contextOf(subject)) : scope.equals(subject);
+    }
+
+    /** Rejects a name that must not be stored. */
+    static void check(String subject) {
+        if (subject.length() > MAX_CHARS || subject.chars().anyMatch(Character::isISOControl)) {
+            throw RegistryError.INVALID_SUBJECT.because(
+                    "A subject has at most " + MAX_CHARS + " characters, and no control characters");
+        }
+        if (!CONTEXT.matcher(contextOf(subject)).matches() || isQualified(plain(subject))) {
+            throw RegistryError.INVALID_SUBJECT.because("The subject '" + subject
+                    + "' must name one context of at most 255 letters, digits, dots, hyphens and underscores");
+        }
+    }
+}

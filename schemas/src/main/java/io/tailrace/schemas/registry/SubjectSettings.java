@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas.registry;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The configuration and mode that apply to a subject: its own, else those of its context, else those of {@code :.__GLOBAL:}. */
+record SubjectSettings(RegistryState state, String subject) {
+
+    static final String LEVEL = "compatibilityLevel";
+    static final String NORMALIZE = "normalize";
+    static final String POLICY = "compatibilityPolicy";
+
+    private static final String ALL_CONTEXTS = ":.__GLOBAL:";
+
+    enum Mode {
+        READWRITE,
+        READONLY,
+        /** Read-only, whatever the subjects below have set. */
+        READONLY_OVERRIDE,
+        IMPORT
+    }
+
+    /** The widest first. */
+    private Stream<String> scopes() {
+        return Stream.of(ALL_CONTEXTS, SubjectName.in(SubjectName.contextOf(subject), ""), subject);
+    }
+
+    Optional<ObjectNode> ownConfig() {
+        return config(subject);
+    }
+
+    private Optional<ObjectNode> config(String scope) {
+        return state.value(RecordKey.config(scope)).map(RegistryJson::parse).map(config -> {
+            config.properties().removeIf(field -> field.getValue().isNull());
+            return config.without("subject");
+        });
+    }
+
+    /** Each field from the narrowest scope that sets it. */
+    ObjectNode config() {
+        ObjectNode merged = RegistryJson.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
+        scopes().forEach(scope -> config(scope).ifPresent(merged::setAll));
+        return merged;
+    }
+
+    CompatibilityLevel level() {
+        return CompatibilityLevel.named(config().path(LEVEL).asText());
+    }
+
+    boolean normalizes() {
+        return config().path(NORMALIZE).asBoolean();
+    }
+
+    boolean isLenient() {
+        return config().path(POLICY).asText().equals("LENIENT");
+    }
+
+    Optional<Mode> ownMode() {
+        return mode(subject);
+    }
+
+    /** An unknown mode in a copied topic counts as read-only. */
+    private Optional<Mode> mode(String scope) {
+        return state.value(RecordKey.mode(scope))
+                .map(value -> modeNamed(RegistryJson.parse(value).path("mode").asText())
+                        .orElse(Mode.READONLY));
+    }
+
+    static Optional<Mode> modeNamed(String name) {
+        return Arrays.stream(Mode.values())
+                .filter(it -> it.name().equalsIgnoreCase(name))
+                .findFirst();
+    }
+
+    Mode mode() {
+        return scopes().flatMap(scope -> mode(scope).stream())
+                .reduce(Mode.READWRITE, (wider, narrower) -> wider == Mode.READONLY_OVERRIDE ? wider : narrower);
+    }
+
+    void requireWritable() {
+        if (mode() == Mode.READONLY || mode() == Mode.READONLY_OVERRIDE) {
+            throw RegistryError.NOT_PERMITTED.because(
+                    (subject.isEmpty() ? "The registry" : "Subject '" + subject + "'") + " is in read-only mode");
+        }
+    }
+}

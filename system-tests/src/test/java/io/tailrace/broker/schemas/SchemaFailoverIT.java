@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import static io.tailrace.broker.schemas.RegistryHttp.schema;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.FreePorts;
+import io.vertx.core.json.JsonArray;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The registry on three processes while they are killed. */
+class SchemaFailoverIT {
+
+    private static final int CLIENTS = 21;
+    private static final int SCHEMAS = Integer.getInteger("tailrace.schemas", 12);
+
+    @TempDir
+    Path dir;
+
+    private final Map<Integer, RegistryHttp> nodes = new TreeMap<>();
+
+    @Test
+    void idsStayUniqueWhileTheLeaderIsKilledAndTheLastNodeStillReads() throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 3)) {
+            for (int node = 1; node <= 3; node++) {
+                nodes.put(node, new RegistryHttp(FreePorts.one()));
+                cluster.start(node, "http.port", "" + nodes.get(node).port());
+            }
+            cluster.eventually(() -> nodes.values().forEach(node -> node.get("/subjects")));
+            assertThat(register(1, "gone")).isEqualTo(1);
+            for (RegistryHttp node : nodes.values()) {
+                cluster.eventually(() -> assertThat(node.get("/schemas/ids/1")).contains("gone"));
+            }
+            cluster.eventually(() -> {
+                nodes.get(2).send("DELETE", "/subjects/gone", "");
+                nodes.get(3).send("DELETE", "/subjects/gone?permanent=true", "");
+                assertThat(nodes.get(1).get("/subjects?deleted=true")).isEqualTo("[]");
+            });
+
+            int leader = leader(cluster);
+            Map<String, Set<Integer>> ids = registerWhile(() -> cluster.kill(leader));
+            assertThat(ids.values()).as("all clients get one id for a schema").allMatch(same -> same.size() == 1);
+            assertThat(ids.values().stream().flatMap(Set::stream))
+                    .doesNotHaveDuplicates()
+                    .doesNotContain(1);
+
+            List<Integer> left =
+                    nodes.keySet().stream().filter(node -> node != leader).toList();
+            RegistryHttp last = nodes.get(left.getFirst());
+            cluster.eventually(
+                    () -> assertThat(new JsonArray(last.get("/schemas"))).hasSize(ids.size()));
+            cluster.kill(left.getLast());
+            ids.forEach((name, id) -> assertThat(
+                            last.get("/schemas/ids/" + id.iterator().next() + "/schema"))
+                    .isEqualTo(schema(name)));
+            assertThat(last.get("/subjects/all0/versions")).isEqualTo("[1]");
+            assertThat(ids.get("all0")).containsExactly(last.register("all0", schema("all0")));
+        }
+    }
+
+    private static int leader(ClusterProcesses cluster) {
+        try (Admin admin = cluster.admin()) {
+            cluster.eventually(() -> assertThat(ClusterProcesses.describe(admin, "_schemas")
+                            .partitions()
+                            .getFirst()
+                            .isr())
+                    .hasSize(3));
+            return ClusterProcesses.describe(admin, "_schemas")
+                    .partitions()
+                    .getFirst()
+                    .leader()
+                    .id();
+        }
+    }
+
+    /** Each client registers the schemas that all register, and schemas of its own. The fault comes when a third of that is done. */
+    private Map<String, Set<Integer>> registerWhile(Runnable fault) {
+        Map<String, Set<Integer>> ids = new ConcurrentHashMap<>();
+        AtomicInteger done = new AtomicInteger();
+        try (ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
+            IntStream.range(0, CLIENTS)
+                    .mapToObj(client -> CompletableFuture.runAsync(
+                            () -> IntStream.range(0, SCHEMAS).forEach(i -> {
+                                String name = i % 2 == 0 ? "all" + i : "own" + client + "_" + i;
+                                ids.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet())
+                                        .add(register(client, name));
+                                if (done.incrementAndGet() == CLIENTS * SCHEMAS / 3) {
+                                    fault.run();
+                                }
+                            }),
+                            threads))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+        return ids;
+    }
+
+    /** Tries the nodes in turn, as a client with several URLs does. */
+    private int register(int firstNode, String name) {
+        AtomicInteger turn = new AtomicInteger(firstNode);
+        return await().atMost(Duration.ofSeconds(120))
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .ignoreExceptions()
+                .until(() -> nodes.get(1 + turn.getAndIncrement() % 3).register(name, schema(name)), id -> id > 0);
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.schemas.registry.RegistryError;
+import io.tailrace.schemas.registry.RegistryException;
+import io.tailrace.schemas.registry.RegistryRecord;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
+
+/** Brings a tail to the end of its topic. Calls during one round share the next, so the leader gets one request at a time. Runs on the registry's context. */
+final class CatchUps {
+
+    private static final long PATIENCE_MS = 3_000;
+    private static final long RETRY_MS = 50;
+
+    /** For so long after a failed round, reads do not wait for the same leader again. */
+    private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private record Outage(int leaderEpoch, long sinceNs) {}
+
+    private final RegistryPorts ports;
+    private final SchemaTail tail;
+    private boolean isRunning;
+    private @Nullable Promise<Void> next;
+    private @Nullable Outage outage;
+
+    CatchUps(RegistryPorts ports, SchemaTail tail) {
+        this.ports = ports;
+        this.tail = tail;
+    }
+
+    /** Completes when the tail has all that was committed before this call. Fails with a {@link RegistryException}. */
+    Future<Void> catchUp() {
+        Promise<Void> round = next == null ? Promise.promise() : next;
+        next = round;
+        if (!isRunning) {
+            runNext();
+        }
+        return round.future();
+    }
+
+    /** As {@link #catchUp}, but a loaded state is good enough while the leader is unreachable. */
+    Future<Void> refresh() {
+        boolean isCutOff = outage != null
+                && outage.leaderEpoch() == ports.leaderEpoch()
+                && System.nanoTime() - outage.sinceNs() < OUTAGE_NS;
+        Future<Void> tried =
+                catchUp().recover(failure -> tail.isLoaded() ? Future.succeededFuture() : Future.failedFuture(failure));
+        return isCutOff && tail.isLoaded() ? Future.succeededFuture() : tried;
+    }
+
+    private void runNext() {
+        Promise<Void> round = next;
+        next = null;
+        isRunning = round != null;
+        if (round == null) {
+            return;
+        }
+        int leaderEpoch = ports.leaderEpoch();
+        endOffset(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS))
+                .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
+                .recover(failure -> Future.failedFuture(RegistryError.NO_LEADER.because(
+                        "The leader of " + RegistryRecord.TOPIC + " is unreachable; retry in a moment")))
+                .compose(end -> tail.reach(end, PATIENCE_MS))
+                .onComplete(done -> {
+                    outage = done.failed() ? new Outage(leaderEpoch, System.nanoTime()) : null;
+                    round.handle(done);
+                    runNext();
+                });
+    }
+
+    private Future<Long> endOffset(long deadlineNs) {
+        return ports.offset(tail.partition(), Isolation.READ_COMMITTED, -1, ListOffsetsRequest.LATEST_TIMESTAMP)
+                .compose(found -> {
+                    if (found.error() == Errors.NONE) {
+                        return Future.succeededFuture(found.offset());
+                    }
+                    return System.nanoTime() - deadlineNs > 0
+                            ? Future.failedFuture(found.error().name())
+                            : ports.vertx().timer(RETRY_MS).compose(due -> endOffset(deadlineNs));
+                });
+    }
+}

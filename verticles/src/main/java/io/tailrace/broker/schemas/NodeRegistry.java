@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.registry.SchemaRegistry;
+import io.tailrace.schemas.ParsedSchema;
+import io.tailrace.schemas.registry.RegistryApi;
+import io.tailrace.schemas.registry.RegistryDecision;
+import io.tailrace.schemas.registry.RegistryError;
+import io.tailrace.schemas.registry.RegistryException;
+import io.tailrace.schemas.registry.RegistryRequest;
+import io.tailrace.schemas.registry.RegistryResponse;
+import io.tailrace.schemas.registry.RegistryState;
+import io.tailrace.schemas.registry.StoredSchema;
+import io.tailrace.schemas.registry.SubjectVersion;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schema registry of one node. It decides about each request with its own state first. Only a request that would write goes to the leader, so all others
+ * work while this is the last node up.
+ *
+ * <p>Any thread. Without the topic it has no thread, timer or subscription.
+ */
+public final class NodeRegistry implements SchemaRegistry {
+
+    private static final RegistryState NO_SCHEMAS = new RegistryState();
+
+    private final RegistryPorts ports;
+    private final boolean isEnabled;
+    private final ContextInternal context;
+    private final RegistryWorkers workers;
+    private final RegistryHost host;
+    private final AtomicReference<@Nullable TopicImage> lastTopic = new AtomicReference<>();
+
+    public NodeRegistry(RegistryPorts ports, boolean isEnabled) {
+        this.ports = ports;
+        this.isEnabled = isEnabled;
+        this.context = ((VertxInternal) ports.vertx()).createEventLoopContext();
+        this.workers = new RegistryWorkers(ports);
+        this.host = new RegistryHost(ports, workers);
+    }
+
+    /** Follows the topic from now on, whenever it exists. */
+    public void start() {
+        if (isEnabled) {
+            ports.metadata().onChange(image -> checkTopic());
+            checkTopic();
+        }
+    }
+
+    private void checkTopic() {
+        TopicImage topic = ports.topic().orElse(null);
+        if (!Objects.equals(lastTopic.getAndSet(topic), topic)) {
+            context.runOnContext(turn -> host.onTopicChanged());
+        }
+    }
+
+    public Future<Void> stop() {
+        return onHost(host::stop);
+    }
+
+    @Override
+    public Future<RegistryResponse> answer(RegistryRequest request, Visitor visitor) {
+        if (!isEnabled) {
+            return Future.failedFuture(
+                    RegistryError.NO_SUCH_ROUTE.because("This node runs with schema.registry.enable=false"));
+        }
+        VisitorRights rights = new VisitorRights(visitor);
+        Supplier<Future<RegistryDecision>> decide = () -> workers.decide(state(), request, rights);
+        if (RegistryApi.readsSchemaById(request)) {
+            // Clients treat "not found" as final, so a node that cannot catch up reports that instead.
+            return decide.get()
+                    .recover(failure -> failure instanceof RegistryException
+                            ? onHost(host::catchUp).compose(current -> decide.get())
+                            : Future.failedFuture(failure))
+                    .map(RegistryDecision::response);
+        }
+        return onHost(host::refresh)
+                .compose(fresh -> decide.get())
+                .compose(decision -> decision.writes()
+                        ? onHost(() -> host.write(request)).onSuccess(response -> rights.audit(decision, response))
+                        : Future.succeededFuture(decision.response()));
+    }
+
+    /** Runs on the registry's context, and completes on the caller's. */
+    private <T> Future<T> onHost(Supplier<Future<T>> work) {
+        Promise<T> result = context.owner().getOrCreateContext().promise();
+        context.runOnContext(
+                turn -> Future.succeededFuture().compose(now -> work.get()).onComplete(result));
+        return result.future();
+    }
+
+    private RegistryState state() {
+        return host.tail().map(SchemaTail::state).orElse(NO_SCHEMAS);
+    }
+
+    @Override
+    public long heapBytes(RegistryRequest request) {
+        return RegistryApi.heapBytes(state(), request);
+    }
+
+    @Override
+    public Optional<StoredSchema> byId(String subject, int id) {
+        return state().byId(subject, id);
+    }
+
+    @Override
+    public Optional<StoredSchema> byGuid(UUID guid) {
+        return state().byGuid(guid).stream().findFirst();
+    }
+
+    @Override
+    public Optional<SubjectVersion> latest(String subject) {
+        return state().versions(subject).reversed().stream()
+                .filter(it -> !it.deleted())
+                .findFirst();
+    }
+
+    @Override
+    public boolean belongsTo(String subject, int id) {
+        return hasLive(subject, schema -> schema.id() == id);
+    }
+
+    @Override
+    public boolean belongsTo(String subject, UUID guid) {
+        return hasLive(subject, schema -> schema.guid().equals(guid));
+    }
+
+    private boolean hasLive(String subject, Predicate<StoredSchema> wanted) {
+        for (SubjectVersion version : state().versions(subject).reversed()) {
+            if (!version.deleted() && wanted.test(version.schema())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public List<String> subjectsOf(StoredSchema schema) {
+        return state().allVersions()
+                .filter(it -> it.schema() == schema)
+                .map(SubjectVersion::subject)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return state().isEmpty();
+    }
+
+    @Override
+    public boolean isUsed() {
+        return isEnabled && ports.topic().isPresent();
+    }
+
+    @Override
+    public Optional<ParsedSchema> cached(StoredSchema schema) {
+        return workers.parsed().cached(schema);
+    }
+
+    @Override
+    public CompletionStage<ParsedSchema> parse(StoredSchema schema) {
+        return cached(schema)
+                .map(Future::succeededFuture)
+                .orElseGet(() -> ports.vertx().executeBlocking(() -> parseNow(schema), false))
+                .toCompletionStage();
+    }
+
+    @Override
+    public ParsedSchema parseNow(StoredSchema schema) {
+        return workers.parsed().get(state(), schema);
+    }
+
+    @Override
+    public CompletionStage<Void> catchUp() {
+        return (isUsed() ? onHost(host::catchUp) : Future.<Void>succeededFuture()).toCompletionStage();
+    }
+}

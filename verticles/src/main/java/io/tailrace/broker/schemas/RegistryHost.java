@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.schemas.registry.RegistryError;
+import io.tailrace.schemas.registry.RegistryRecord;
+import io.tailrace.schemas.registry.RegistryRequest;
+import io.tailrace.schemas.registry.RegistryResponse;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.eventbus.MessageConsumer;
+import java.util.Optional;
+import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
+
+/** The registry's work with its topic, on one context: follows it while it exists, creates it for the first change, and routes changes. */
+final class RegistryHost {
+
+    private static final long WRITE_PATIENCE_MS = 15_000;
+    private static final long READ_BACK_MS = 5_000;
+
+    /** The parts for one incarnation of the topic. */
+    private record Following(SchemaTail tail, CatchUps catchUps, SchemaWriter writer) {}
+
+    private final RegistryPorts ports;
+    private final RegistryWorkers workers;
+    private final LeaderCalls leader;
+    private volatile @Nullable Following following;
+    private @Nullable MessageConsumer<Buffer> consumer;
+    private boolean isStopped;
+
+    RegistryHost(RegistryPorts ports, RegistryWorkers workers) {
+        this.ports = ports;
+        this.workers = workers;
+        this.leader = new LeaderCalls(ports, this::writeHere);
+    }
+
+    /** Any thread. */
+    Optional<SchemaTail> tail() {
+        return Optional.ofNullable(following).map(Following::tail);
+    }
+
+    void onTopicChanged() {
+        current();
+        leader.onTopicChanged();
+    }
+
+    /** See {@link CatchUps#catchUp}. */
+    Future<Void> catchUp() {
+        return current().map(it -> it.catchUps().catchUp()).orElseGet(Future::succeededFuture);
+    }
+
+    /** See {@link CatchUps#refresh}. */
+    Future<Void> refresh() {
+        return current().map(it -> it.catchUps().refresh()).orElseGet(Future::succeededFuture);
+    }
+
+    /** Returns the leader's response, if possible after this node has the change too. */
+    Future<RegistryResponse> write(RegistryRequest request) {
+        long deadlineMs = System.currentTimeMillis() + WRITE_PATIENCE_MS;
+        return ports.topics()
+                .find(RegistryRecord.TOPIC)
+                .map(topic -> usable(topic.orElseThrow(() -> RegistryError.NO_LEADER.because(
+                        "The topic " + RegistryRecord.TOPIC + " could not be created; retry in a moment"))))
+                .compose(topic -> leader.send(request, deadlineMs))
+                .compose(outcome -> current()
+                        .map(it -> it.tail().reach(outcome.endOffset(), READ_BACK_MS))
+                        .orElseGet(Future::succeededFuture)
+                        .transform(any -> Future.succeededFuture(outcome.response())));
+    }
+
+    /** A producer or an operator may have created the topic with other settings. */
+    private static TopicImage usable(TopicImage topic) {
+        String policy = topic.configs().getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "");
+        if (topic.partitions().size() != 1 || !policy.strip().equals(TopicConfig.CLEANUP_POLICY_COMPACT)) {
+            throw RegistryError.STORE_FAILED.because("The topic " + RegistryRecord.TOPIC
+                    + " must have one partition and cleanup.policy=compact, or schemas get lost");
+        }
+        return topic;
+    }
+
+    private Future<WriteOutcome> writeHere(RegistryRequest request) {
+        return current()
+                .map(it -> it.writer().write(request))
+                .orElseGet(() -> Future.succeededFuture(WriteOutcome.failed(
+                        RegistryError.NO_LEADER, "Node " + ports.nodeId() + " has no " + RegistryRecord.TOPIC, true)));
+    }
+
+    /** Returns the parts for the topic of the newest image. */
+    private Optional<Following> current() {
+        Optional<PartitionKey> wanted = ports.topic().filter(any -> !isStopped).map(it -> PartitionKey.of(it, 0));
+        if (!wanted.equals(tail().map(SchemaTail::partition))) {
+            Optional<SchemaTail> old = tail();
+            following = wanted.map(this::follow).orElse(null);
+            old.ifPresent(tail -> tail.stop(RegistryError.NO_LEADER.because(
+                    isStopped ? "This node stops" : "The topic " + RegistryRecord.TOPIC + " was deleted")));
+        }
+        return Optional.ofNullable(following);
+    }
+
+    private Following follow(PartitionKey partition) {
+        if (consumer == null) {
+            consumer = leader.serve();
+        }
+        // Twice the capacity: a copied topic, or a leader with a larger heap, may exceed it.
+        SchemaTail tail = new SchemaTail(ports, partition, 2 * RegistryWorkers.CAPACITY_BYTES);
+        tail.follow();
+        return new Following(tail, new CatchUps(ports, tail), new SchemaWriter(ports, tail, workers));
+    }
+
+    Future<Void> stop() {
+        isStopped = true;
+        current();
+        return consumer == null ? Future.succeededFuture() : consumer.unregister();
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.group.CoordinatorTopics;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.LogShards;
+import io.tailrace.schemas.registry.RegistryRecord;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What the registry needs of its node.
+ *
+ * @param topics creates {@code _schemas}
+ */
+public record RegistryPorts(Vertx vertx, int nodeId, MetadataView metadata, LogShards logs, CoordinatorTopics topics) {
+
+    Optional<TopicImage> topic() {
+        return metadata.image().topic(RegistryRecord.TOPIC);
+    }
+
+    /** The topic's one partition, which names its leader. */
+    Optional<PartitionImage> partition() {
+        return topic().map(topic -> topic.partitions().getFirst());
+    }
+
+    /** The epoch of the topic's leader; -1 without the topic. */
+    int leaderEpoch() {
+        return partition().map(PartitionImage::leaderEpoch).orElse(-1);
+    }
+
+    /** Asks the leader for an offset by one of Kafka's special timestamps. */
+    Future<ListOffsets.Result> offset(PartitionKey partition, Isolation isolation, int leaderEpoch, long timestamp) {
+        ListOffsets.Part part = new ListOffsets.Part(partition, leaderEpoch, timestamp);
+        return logs.ask(partition, new ListOffsets(isolation, List.of(part)))
+                .map(reply -> reply.results().getFirst())
+                .otherwise(failure -> ListOffsets.Result.refused(BusException.errorOf(failure)));
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import io.tailrace.schemas.registry.ParsedSchemas;
+import io.tailrace.schemas.registry.RegistryApi;
+import io.tailrace.schemas.registry.RegistryDecision;
+import io.tailrace.schemas.registry.RegistryRequest;
+import io.tailrace.schemas.registry.RegistryRights;
+import io.tailrace.schemas.registry.RegistryState;
+import io.vertx.core.Future;
+import io.vertx.core.WorkerExecutor;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the registry's decisions and parsers off the event loops. Any thread; futures complete on the caller's context. */
+final class RegistryWorkers {
+
+    /** Registrations are rejected when the schemas take this share of the heap. */
+    static final long CAPACITY_BYTES = Runtime.getRuntime().maxMemory() / 6;
+
+    private static final long CACHE_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final int THREADS = 2;
+
+    private final RegistryPorts ports;
+    private final ParsedSchemas parsed = new ParsedSchemas(CACHE_BYTES);
+
+    /** For requests with a schema: slow comparisons must not delay reads. */
+    private final WorkerExecutor comparing;
+
+    private @Nullable RegistryApi api;
+
+    RegistryWorkers(RegistryPorts ports) {
+        this.ports = ports;
+        this.comparing = ports.vertx().createSharedWorkerExecutor("tailrace-schemas", THREADS);
+    }
+
+    ParsedSchemas parsed() {
+        return parsed;
+    }
+
+    Future<RegistryDecision> decide(RegistryState state, RegistryRequest request, RegistryRights rights) {
+        Callable<RegistryDecision> work = () -> api().decide(state, request, rights);
+        return request.isGet() ? ports.vertx().executeBlocking(work, false) : comparing.executeBlocking(work, false);
+    }
+
+    /** Made by the first request, so that a node without schemas loads none of it. */
+    private synchronized RegistryApi api() {
+        if (api == null) {
+            api = new RegistryApi(
+                    parsed, CAPACITY_BYTES, () -> ports.metadata().image().clusterId());
+        }
+        return api;
+    }
+}

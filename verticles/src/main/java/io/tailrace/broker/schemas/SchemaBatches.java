@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.gateway.wire.Committed;
+import io.tailrace.log.LogRead;
+import io.tailrace.schemas.registry.RecordReplay;
+import io.tailrace.schemas.registry.RegistryError;
+import io.tailrace.schemas.registry.RegistryException;
+import io.tailrace.schemas.registry.RegistryRecord;
+import io.tailrace.schemas.registry.RegistryState;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Converts between the registry's records and batches of the log. */
+final class SchemaBatches {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SchemaBatches.class);
+
+    /** With the longest subjects, the tombstones of a batch stay below {@code max.message.bytes}. */
+    private static final int MAX_RECORDS = 200;
+
+    private SchemaBatches() {}
+
+    /** Returns the records of one change in parts that each fit into a batch; only the deletion of many versions has several. */
+    static List<List<RegistryRecord>> split(List<RegistryRecord> records) {
+        List<List<RegistryRecord>> parts = new ArrayList<>();
+        for (int start = 0; start < records.size(); start += MAX_RECORDS) {
+            parts.add(records.subList(start, Math.min(records.size(), start + MAX_RECORDS)));
+        }
+        return parts;
+    }
+
+    static ByteBuffer encode(List<RegistryRecord> records, long timeMs) {
+        SimpleRecord[] all = records.stream()
+                .map(it -> new SimpleRecord(
+                        timeMs,
+                        it.key().getBytes(UTF_8),
+                        it.value() == null ? null : it.value().getBytes(UTF_8)))
+                .toArray(SimpleRecord[]::new);
+        return MemoryRecords.withRecords(Compression.NONE, all).buffer();
+    }
+
+    /**
+     * Applies the committed records of a read, and releases it. Reads files, so it runs on a worker.
+     *
+     * @return the offset behind the last batch
+     * @throws RegistryException if the state grows beyond {@code maxBytes}
+     */
+    static long apply(Read.Result read, long fromOffset, RegistryState state, long maxBytes) {
+        Committed committed = new Committed(Objects.requireNonNullElse(read.aborted(), List.of()));
+        long next = fromOffset;
+        for (RecordBatch batch :
+                MemoryRecords.readableRecords(copy(read.records())).batches()) {
+            if (!committed.hides(batch)) {
+                try (var records = batch.streamingIterator(BufferSupplier.NO_CACHING)) {
+                    records.forEachRemaining(record -> {
+                        if (record.offset() >= fromOffset && record.hasKey()) {
+                            apply(record, state, maxBytes);
+                        }
+                    });
+                }
+            }
+            next = batch.nextOffset();
+        }
+        return next;
+    }
+
+    private static void apply(Record record, RegistryState state, long maxBytes) {
+        if (state.sizeBytes() + record.sizeInBytes() > maxBytes) {
+            throw RegistryError.STORE_FAILED.because("The schemas in " + RegistryRecord.TOPIC + " take more than "
+                    + maxBytes + " bytes; restart this node with a larger heap");
+        }
+        try {
+            String value = record.hasValue() ? Utils.utf8(record.value()) : null;
+            RecordReplay.apply(state, new RegistryRecord(Utils.utf8(record.key()), value), record.timestamp());
+        } catch (RegistryException malformed) {
+            LOG.warn(
+                    "the schema registry skips a malformed record; offset={}: {}",
+                    record.offset(),
+                    malformed.getMessage());
+        }
+    }
+
+    private static ByteBuffer copy(LogRead.Records records) {
+        try {
+            ByteBuffer bytes = ByteBuffer.allocate(records.sizeBytes());
+            records.slices().forEach(slice -> slice.copyTo(bytes));
+            return bytes.flip();
+        } finally {
+            records.release();
+        }
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.schemas;
+
+import io.tailrace.gateway.access.AccessEvent;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.schemas.registry.RegistryDecision;
+import io.tailrace.schemas.registry.RegistryError;
+import io.tailrace.schemas.registry.RegistryResponse;
+import io.tailrace.schemas.registry.RegistryRights;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The broker's rules, as the registry asks for them. A token for pages is for records: it may read schemas, and change none. */
+record VisitorRights(Visitor visitor) implements RegistryRights {
+
+    private static final int MAX_DETAIL_CHARS = 100;
+
+    @Override
+    public boolean sees(String topic) {
+        return visitor.sees(topic);
+    }
+
+    @Override
+    public boolean may(Operation operation, String topic) {
+        if (operation != Operation.DESCRIBE && visitor.token().isPresent()) {
+            throw RegistryError.FORBIDDEN.because("A token for pages cannot change schemas; log in for this request");
+        }
+        return visitor.may(AclOperation.fromString(operation.name()), topic);
+    }
+
+    @Override
+    public boolean mayConfigureCluster() {
+        return visitor.mayOnCluster(AclOperation.ALTER_CONFIGS);
+    }
+
+    /** Writes a change to the audit log, unless it was rejected. After a server error it may or may not have happened. */
+    void audit(RegistryDecision change, RegistryResponse response) {
+        if (response.isOk() || response.status() >= RegistryError.INTERNAL.status()) {
+            String body = response.body();
+            visitor.access()
+                    .tell(new AccessEvent(
+                            visitor.principal(),
+                            visitor.host(),
+                            change.operation(),
+                            "SUBJECT",
+                            change.subject(),
+                            (response.isOk() ? Errors.NONE : Errors.REQUEST_TIMED_OUT).name(),
+                            body.substring(0, Math.min(body.length(), MAX_DETAIL_CHARS))));
+        }
+    }
+}

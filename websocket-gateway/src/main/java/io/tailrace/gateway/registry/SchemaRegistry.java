@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.registry;
+
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.schemas.registry.RegistryException;
+import io.tailrace.schemas.registry.RegistryRequest;
+import io.tailrace.schemas.registry.RegistryResponse;
+import io.tailrace.schemas.registry.SchemaLookup;
+import io.vertx.core.Future;
+
+/** The schema registry of this node. Any thread. */
+public interface SchemaRegistry extends SchemaLookup {
+
+    /** Handles a request with the visitor's rights. Completes on the caller's context; a rejected request fails with a {@link RegistryException}. */
+    Future<RegistryResponse> answer(RegistryRequest request, Visitor visitor);
+
+    /** Returns about the heap that a request and its response take. */
+    long heapBytes(RegistryRequest request);
+}
