@@ -42,6 +42,12 @@ public interface ParsedSchema {
     @Nullable
     String recordName(List<Integer> messageIndex);
 
+    /** The full names of all messages of a Protobuf file, outer ones first. For the other types, the record name if there is one. */
+    default List<String> recordNames() {
+        String name = recordName(List.of());
+        return name == null ? List.of() : List.of(name);
+    }
+
     /**
      * The index of a Protobuf message, by its full or short name. Empty for the other types.
      *

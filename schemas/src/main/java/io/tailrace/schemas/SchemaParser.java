@@ -21,7 +21,8 @@ public final class SchemaParser {
         try {
             return switch (type) {
                 case AVRO -> AvroSchema.parse(text, referencedTextsByName, validate);
-                case JSON, PROTOBUF -> throw new InvalidSchemaException(type + " schemas are not supported");
+                case JSON -> JsonSchema.parse(text, referencedTextsByName, validate);
+                case PROTOBUF -> ProtobufSchema.parse(text, referencedTextsByName, validate);
             };
         } catch (InvalidSchemaException e) {
             throw e;

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.AnyProto;
+import com.google.protobuf.ApiProto;
+import com.google.protobuf.DescriptorProtos;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.DurationProto;
+import com.google.protobuf.EmptyProto;
+import com.google.protobuf.FieldMaskProto;
+import com.google.protobuf.SourceContextProto;
+import com.google.protobuf.StructProto;
+import com.google.protobuf.TimestampProto;
+import com.google.protobuf.TypeProto;
+import com.google.protobuf.WrappersProto;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The files under {@code google/protobuf}, {@code google/type} and {@code confluent}, which serializers import without a reference. */
+final class BuiltInImports {
+
+    private static final Map<String, String> TEXTS = texts();
+    private static final Map<String, FileDescriptor> LINKED = new ConcurrentHashMap<>();
+
+    private BuiltInImports() {}
+
+    static @Nullable FileDescriptor find(String path) {
+        FileDescriptor file = LINKED.get(path);
+        if (file != null) {
+            return file;
+        }
+        file = load(path);
+        return file == null ? null : Objects.requireNonNullElse(LINKED.putIfAbsent(path, file), file);
+    }
+
+    /** The full name of a built-in message. Empty for all others, also if they use such a name. */
+    static String nameOf(Descriptor message) {
+        return message.getFile().equals(LINKED.get(message.getFile().getName())) ? message.getFullName() : "";
+    }
+
+    private static @Nullable FileDescriptor load(String path) {
+        return switch (path) {
+            case "google/protobuf/any.proto" -> AnyProto.getDescriptor();
+            case "google/protobuf/api.proto" -> ApiProto.getDescriptor();
+            case "google/protobuf/descriptor.proto" -> DescriptorProtos.getDescriptor();
+            case "google/protobuf/duration.proto" -> DurationProto.getDescriptor();
+            case "google/protobuf/empty.proto" -> EmptyProto.getDescriptor();
+            case "google/protobuf/field_mask.proto" -> FieldMaskProto.getDescriptor();
+            case "google/protobuf/source_context.proto" -> SourceContextProto.getDescriptor();
+            case "google/protobuf/struct.proto" -> StructProto.getDescriptor();
+            case "google/protobuf/timestamp.proto" -> TimestampProto.getDescriptor();
+            case "google/protobuf/type.proto" -> TypeProto.getDescriptor();
+            case "google/protobuf/wrappers.proto" -> WrappersProto.getDescriptor();
+            default ->
+                TEXTS.containsKey(path)
+                        ? new ProtoLinker(Map.of()).link(ProtoReader.read(path, TEXTS.get(path)))
+                        : null;
+        };
+    }
+
+    private static Map<String, String> texts() {
+        try (InputStream in = BuiltInImports.class.getResourceAsStream("built-in-imports.txt")) {
+            return Arrays.stream(new String(in.readAllBytes(), UTF_8).split("\\R== ", -1))
+                    .skip(1)
+                    .map(file -> file.split("\\R", 2))
+                    .collect(Collectors.toMap(file -> file[0], file -> "syntax = \"proto3\";\n" + file[1]));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import java.math.BigDecimal;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.Map;
+
+/** Converts JSON to a Protobuf message. A field may have the name of the schema or its JSON name. */
+final class JsonToProtobuf {
+
+    private JsonToProtobuf() {}
+
+    static Message message(Descriptor type, JsonNode json) {
+        String builtIn = BuiltInImports.nameOf(type);
+        return switch (builtIn) {
+            case "google.protobuf.Struct", "google.protobuf.ListValue" -> withField(type, 1, json);
+            case "google.protobuf.Value" -> withField(type, kindOfValue(json), json);
+            case "google.protobuf.Timestamp" -> json.isObject() ? object(type, json) : timestamp(type, json);
+            case "google.protobuf.Duration" -> json.isObject() ? object(type, json) : duration(type, json);
+            case "confluent.type.Decimal" -> json.isObject() ? object(type, json) : decimal(type, json);
+            default ->
+                ProtobufToJson.WRAPPERS.contains(builtIn) && !json.isObject()
+                        ? withField(type, 1, json)
+                        : object(type, json);
+        };
+    }
+
+    /** The number of the field of {@code google.protobuf.Value} that holds such a value. */
+    private static int kindOfValue(JsonNode json) {
+        return switch (json.getNodeType()) {
+            case NUMBER -> 2;
+            case STRING -> 3;
+            case BOOLEAN -> 4;
+            case OBJECT -> 5;
+            case ARRAY -> 6;
+            default -> 1;
+        };
+    }
+
+    private static Message timestamp(Descriptor type, JsonNode json) {
+        try {
+            Instant time = OffsetDateTime.parse(json.asText()).toInstant();
+            return of(type, time.getEpochSecond(), time.getNano());
+        } catch (DateTimeException e) {
+            throw JsonText.mismatch("a time like \"1970-01-01T00:00:00Z\"", json);
+        }
+    }
+
+    private static Message duration(Descriptor type, JsonNode json) {
+        String text = json.asText();
+        JsonText.expect(text.matches("-?\\d{1,18}(\\.\\d{1,9})?s"), "a duration like \"1.5s\"", json);
+        BigDecimal seconds = new BigDecimal(text.substring(0, text.length() - 1));
+        return of(
+                type,
+                seconds.longValue(),
+                seconds.remainder(BigDecimal.ONE).movePointRight(9).intValue());
+    }
+
+    private static Message decimal(Descriptor type, JsonNode json) {
+        BigDecimal number = JsonText.decimal(json, "a decimal");
+        return of(type, ByteString.copyFrom(number.unscaledValue().toByteArray()), number.precision(), number.scale());
+    }
+
+    /** A message with the values of its fields 1, 2 and so on. */
+    private static Message of(Descriptor type, Object... values) {
+        DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+        for (int i = 0; i < values.length; i++) {
+            message.setField(type.findFieldByNumber(i + 1), values[i]);
+        }
+        return message.buildPartial();
+    }
+
+    private static Message withField(Descriptor type, int number, JsonNode json) {
+        DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+        set(message, type.findFieldByNumber(number), json);
+        return message.buildPartial();
+    }
+
+    private static Message object(Descriptor type, JsonNode json) {
+        DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+        for (Map.Entry<String, JsonNode> given :
+                JsonText.expect(json.isObject(), "an object", json).properties()) {
+            try {
+                FieldDescriptor field = field(type, given.getKey());
+                if (!given.getValue().isNull() || holdsNull(field)) {
+                    set(message, field, given.getValue());
+                }
+            } catch (InvalidDataException e) {
+                throw e.inField(given.getKey());
+            }
+        }
+        for (FieldDescriptor field : type.getFields()) {
+            if (field.isRequired() && !message.hasField(field)) {
+                throw new InvalidDataException("the required field is missing").inField(field.getName());
+            }
+        }
+        return message.buildPartial();
+    }
+
+    private static FieldDescriptor field(Descriptor type, String name) {
+        FieldDescriptor field = name.contains(".") ? null : type.findFieldByName(name);
+        return field != null && !field.isExtension()
+                ? field
+                : type.getFields().stream()
+                        .filter(other -> other.getJsonName().equals(name))
+                        .findFirst()
+                        .orElseThrow(() -> new InvalidDataException(type.getName() + " has no such field"));
+    }
+
+    /** For all other fields, null means that the field is not set. */
+    private static boolean holdsNull(FieldDescriptor field) {
+        return !field.isRepeated()
+                && switch (field.getJavaType()) {
+                    case MESSAGE ->
+                        BuiltInImports.nameOf(field.getMessageType()).equals("google.protobuf.Value");
+                    case ENUM -> ProtobufToJson.isNull(field.getEnumType());
+                    default -> false;
+                };
+    }
+
+    private static void set(DynamicMessage.Builder message, FieldDescriptor field, JsonNode json) {
+        OneofDescriptor oneof = field.getRealContainingOneof();
+        if (oneof != null && message.hasOneof(oneof)) {
+            throw new InvalidDataException("the oneof '" + oneof.getName() + "' already has the field '"
+                    + message.getOneofFieldDescriptor(oneof).getName() + "'");
+        }
+        if (field.isMapField()) {
+            JsonText.expect(json.isObject(), "an object", json)
+                    .properties()
+                    .forEach(entry -> message.addRepeatedField(
+                            field, entry(field.getMessageType(), entry.getKey(), entry.getValue())));
+        } else if (field.isRepeated()) {
+            JsonText.expect(json.isArray(), "an array", json);
+            for (int i = 0; i < json.size(); i++) {
+                try {
+                    message.addRepeatedField(field, value(field, json.get(i)));
+                } catch (InvalidDataException e) {
+                    throw e.inItem(i);
+                }
+            }
+        } else {
+            message.setField(field, value(field, json));
+        }
+    }
+
+    private static Message entry(Descriptor type, String key, JsonNode json) {
+        FieldDescriptor keyField = type.findFieldByNumber(1);
+        boolean isBool = keyField.getType() == FieldDescriptor.Type.BOOL && (key.equals("true") || key.equals("false"));
+        try {
+            return of(
+                    type,
+                    isBool ? Boolean.valueOf(key) : value(keyField, TextNode.valueOf(key)),
+                    value(type.findFieldByNumber(2), json));
+        } catch (InvalidDataException e) {
+            throw e.inField(key);
+        }
+    }
+
+    private static Object value(FieldDescriptor field, JsonNode json) {
+        boolean signed = !ProtobufToJson.isUnsigned(field);
+        return switch (field.getJavaType()) {
+            case INT -> (int) JsonText.integer(json, Integer.SIZE, signed);
+            case LONG -> JsonText.integer(json, Long.SIZE, signed);
+            case FLOAT -> (float) JsonText.floating(json, true);
+            case DOUBLE -> JsonText.floating(json, false);
+            case BOOLEAN -> JsonText.bool(json);
+            case STRING -> JsonText.string(json);
+            case BYTE_STRING -> ByteString.copyFrom(JsonText.bytes(json));
+            case ENUM -> constant(field.getEnumType(), json);
+            case MESSAGE -> message(field.getMessageType(), json);
+        };
+    }
+
+    private static EnumValueDescriptor constant(EnumDescriptor type, JsonNode json) {
+        EnumValueDescriptor found = null;
+        if (json.isNull() && ProtobufToJson.isNull(type)) {
+            found = type.getValues().getFirst();
+        } else if (json.isInt()) {
+            found = type.isClosed()
+                    ? type.findValueByNumber(json.intValue())
+                    : type.findValueByNumberCreatingIfUnknown(json.intValue());
+        } else if (json.isTextual()) {
+            found = type.findValueByName(json.textValue());
+        }
+        if (found == null) {
+            throw JsonText.mismatch(
+                    "one of " + JsonText.shortened(type.getValues().toString()), json);
+        }
+        return found;
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Converts a Protobuf message to JSON. Fields have the names of the schema, and appear with their default unless they track presence. */
+final class ProtobufToJson {
+
+    static final Set<String> WRAPPERS = Stream.of(
+                    "Double", "Float", "Int64", "UInt64", "Int32", "UInt32", "Bool", "String", "Bytes")
+            .map(type -> "google.protobuf." + type + "Value")
+            .collect(Collectors.toUnmodifiableSet());
+
+    private final JsonOutput out;
+
+    private ProtobufToJson(JsonOutput out) {
+        this.out = out;
+    }
+
+    static String decode(Descriptor type, ByteBuffer payload, int maxLength) {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(payload.slice());
+            Message message = DynamicMessage.parseFrom(type, in);
+            in.checkLastTagWas(0);
+            ProtobufToJson decoder = new ProtobufToJson(new JsonOutput(maxLength));
+            decoder.message(message);
+            return decoder.out.finish();
+        } catch (IOException e) {
+            throw new InvalidDataException("the data is not a valid " + type.getFullName() + ": " + e.getMessage());
+        }
+    }
+
+    private void message(Message message) {
+        String builtIn = BuiltInImports.nameOf(message.getDescriptorForType());
+        switch (builtIn) {
+            case "google.protobuf.Timestamp" -> timestamp(message);
+            case "google.protobuf.Duration" ->
+                out.string(BigDecimal.valueOf((Long) get(message, 1))
+                                .add(BigDecimal.valueOf((Integer) get(message, 2), 9))
+                                .stripTrailingZeros()
+                                .toPlainString()
+                        + "s");
+            case "google.protobuf.Struct", "google.protobuf.ListValue" -> onlyField(message);
+            case "google.protobuf.Value" ->
+                message.getAllFields().keySet().stream()
+                        .findFirst()
+                        .ifPresentOrElse(kind -> field(message, kind), out::nothing);
+            case "confluent.type.Decimal" ->
+                out.decimal(((ByteString) get(message, 1)).toByteArray(), (Integer) get(message, 3));
+            default -> {
+                if (WRAPPERS.contains(builtIn)) {
+                    onlyField(message);
+                } else {
+                    object(message);
+                }
+            }
+        }
+    }
+
+    private void timestamp(Message message) {
+        long seconds = (Long) get(message, 1);
+        if (seconds > LocalDate.MIN.toEpochDay() * 86_400 / 2 && seconds < LocalDate.MAX.toEpochDay() * 86_400 / 2) {
+            out.string(Instant.ofEpochSecond(seconds, (Integer) get(message, 2)).toString());
+        } else {
+            object(message);
+        }
+    }
+
+    private void onlyField(Message message) {
+        field(message, message.getDescriptorForType().findFieldByNumber(1));
+    }
+
+    private void object(Message message) {
+        out.open('{');
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            if (!field.hasPresence() || message.hasField(field)) {
+                out.name(field.getName());
+                try {
+                    field(message, field);
+                } catch (InvalidDataException e) {
+                    throw e.inField(field.getName());
+                }
+            }
+        }
+        out.close('}');
+    }
+
+    private void field(Message message, FieldDescriptor field) {
+        Object value = message.getField(field);
+        if (!(value instanceof List<?> items)) {
+            value(field, value);
+        } else if (field.isMapField()) {
+            map(field.getMessageType(), items);
+        } else {
+            out.open('[');
+            items.forEach(item -> value(field, item));
+            out.close(']');
+        }
+    }
+
+    /** The last entry of a key wins. */
+    private void map(Descriptor entryType, List<?> entries) {
+        boolean isUnsigned = isUnsigned(entryType.findFieldByNumber(1));
+        Map<String, Object> values = new LinkedHashMap<>();
+        for (Object entry : entries) {
+            String key =
+                    switch (get((Message) entry, 1)) {
+                        case Integer number when isUnsigned -> Integer.toUnsignedString(number);
+                        case Long number when isUnsigned -> Long.toUnsignedString(number);
+                        case Object other -> other.toString();
+                    };
+            values.put(key, get((Message) entry, 2));
+        }
+        out.open('{');
+        values.forEach((key, value) -> {
+            out.name(key);
+            value(entryType.findFieldByNumber(2), value);
+        });
+        out.close('}');
+    }
+
+    private void value(FieldDescriptor field, Object value) {
+        switch (value) {
+            case Integer number -> out.integer(isUnsigned(field) ? Integer.toUnsignedLong(number) : number);
+            case Long number when isUnsigned(field) -> out.unsigned(number);
+            case Long number -> out.integer(number);
+            case Number number -> out.floating(number.doubleValue(), number instanceof Float);
+            case Boolean bool -> out.bool(bool);
+            case ByteString bytes -> out.bytes(bytes.toByteArray());
+            case EnumValueDescriptor constant when isNull(constant.getType()) -> out.nothing();
+            case EnumValueDescriptor constant when constant.getIndex() < 0 -> out.integer(constant.getNumber());
+            case EnumValueDescriptor constant -> out.string(constant.getName());
+            case Message message -> message(message);
+            default -> out.string((String) value);
+        }
+    }
+
+    private static Object get(Message message, int number) {
+        return message.getField(message.getDescriptorForType().findFieldByNumber(number));
+    }
+
+    static boolean isNull(EnumDescriptor type) {
+        return type.getFullName().equals("google.protobuf.NullValue");
+    }
+
+    static boolean isUnsigned(FieldDescriptor field) {
+        return switch (field.getType()) {
+            case UINT32, UINT64, FIXED32, FIXED64 -> true;
+            default -> false;
+        };
+    }
+}

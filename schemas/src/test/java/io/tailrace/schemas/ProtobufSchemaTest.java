@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.schemas;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class ProtobufSchemaTest {
+
+    private static final String PROTO3 = "syntax = 'proto3'; package shop; ";
+
+    /** Uses most of the language. */
+    static final String ORDERS =
+            """
+            syntax = "proto3";
+            package shop;
+            import "google/type/money.proto";
+            import "confluent/meta.proto";
+            import "google/protobuf/descriptor.proto";
+            option java_package = "com.shop";
+            option go_package = "shop/";
+            extend google.protobuf.MessageOptions { repeated string owner = 50000; }
+            // An order
+            message Order {
+              option (owner) = "b";
+              option (owner) = "ä\\"";
+              reserved 9, 20 to max;
+              reserved "old";
+              message Line { string sku = 1 [(confluent.field_meta) = { tags: ["PII", "x"], params: { key: "k", value: "v" } }]; }
+              map<string, Line> lines = 1;
+              message Note { optional string text = 1 [json_name = "t", deprecated = true]; }
+              oneof payment { string card = 2; google.type.Money cash = 3 [(confluent.field_meta).doc = "d"]; }
+              repeated State states = 4 [packed = false];
+            }
+            enum State { option allow_alias = true; reserved 5 to max; NEW = 0; FRESH = 0; LOST = -1 [deprecated = true]; }
+            service Orders { rpc Watch(Order) returns (stream Order.Note) { option deprecated = true; } }
+            """;
+
+    static final String OLD_ORDERS =
+            """
+            message Order {
+              required int32 id = 1 [default = -5];
+              optional bytes tag = 2 [default = "\\377\\""];
+              optional string text = 3 [default = "a\\n"];
+              repeated group Line = 4 { optional double price = 5 [default = inf]; }
+              extensions 100 to 199;
+            }
+            extend Order { optional int32 extra = 100; }
+            """;
+
+    private static ParsedSchema proto(String text) {
+        return SchemaParser.parse(SchemaType.PROTOBUF, text);
+    }
+
+    private static String roundTrip(ParsedSchema schema, String json) {
+        byte[] payload = schema.fromJson(json.replace('\'', '"'), List.of());
+        return schema.toJson(ByteBuffer.wrap(payload), List.of()).replace('"', '\'');
+    }
+
+    @Test
+    void thePrintedFormIsFixed() {
+        assertThat(proto(ORDERS).text())
+                .isEqualTo(
+                        """
+                syntax = "proto3";
+                package shop;
+
+                import "google/type/money.proto";
+                import "confluent/meta.proto";
+                import "google/protobuf/descriptor.proto";
+
+                option java_package = "com.shop";
+                option go_package = "shop/";
+
+                message Order {
+                  option (owner) = "b";
+                  option (owner) = "ä\\"";
+                  reserved 9;
+                  reserved 20 to max;
+                  reserved "old";
+                  message Line {
+                    string sku = 1 [(confluent.field_meta) = {tags: ["PII", "x"], params: {key: "k", value: "v"}}];
+                  }
+                  map<string, Line> lines = 1;
+                  oneof payment {
+                    string card = 2;
+                    google.type.Money cash = 3 [(confluent.field_meta).doc = "d"];
+                  }
+                  repeated State states = 4 [packed = false];
+                  message Note {
+                    optional string text = 1 [json_name = "t", deprecated = true];
+                  }
+                }
+                enum State {
+                  option allow_alias = true;
+                  reserved 5 to max;
+                  NEW = 0;
+                  FRESH = 0;
+                  LOST = -1 [deprecated = true];
+                }
+                extend google.protobuf.MessageOptions {
+                  repeated string owner = 50000;
+                }
+                service Orders {
+                  rpc Watch(Order) returns (stream Order.Note) {
+                    option deprecated = true;
+                  }
+                }
+                """);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {ORDERS, OLD_ORDERS})
+    void textAndDescriptorAreTheSameSchema(String text) {
+        ParsedSchema schema = proto(text);
+        assertThat(proto(schema.text()).text()).isEqualTo(schema.text());
+        ParsedSchema fromDescriptor = proto(schema.serializedText());
+        assertThat(fromDescriptor.normalizedText()).isEqualTo(schema.normalizedText());
+        assertThat(fromDescriptor.serializedText()).isEqualTo(schema.serializedText());
+        assertThat(proto(schema.normalizedText()).normalizedText()).isEqualTo(schema.normalizedText());
+    }
+
+    @Test
+    void normalizationIgnoresOrdersAndShortNames() {
+        String date = "import 'google/type/date.proto';";
+        String empty = "import 'google/protobuf/empty.proto';";
+        ParsedSchema one =
+                proto(PROTO3 + date + empty + "option go_package='a'; option java_package='b'; message A { A a = 1; }");
+        ParsedSchema other = proto(
+                PROTO3 + empty + date + "option java_package='b'; option go_package='a'; message A { .shop.A a = 1; }");
+        assertThat(one.text()).isNotEqualTo(other.text());
+        assertThat(one.normalizedText()).isEqualTo(other.normalizedText());
+    }
+
+    @Test
+    void allBuiltInImportsLink() throws IOException {
+        try (InputStream in = BuiltInImports.class.getResourceAsStream("built-in-imports.txt")) {
+            assertThat(new String(in.readAllBytes(), UTF_8).lines().filter(line -> line.startsWith("== ")))
+                    .hasSize(21)
+                    .allMatch(line -> BuiltInImports.find(line.substring(3)) != null);
+        }
+    }
+
+    @Test
+    void importsComeFromReferencesInEitherForm() {
+        String city = PROTO3 + "message City { string name = 1; }";
+        String address = PROTO3 + "import 'city.proto'; message Address { City city = 1; }";
+        String order = PROTO3 + "import 'address.proto'; message Order { Address to = 1; }";
+        Map<String, String> references = Map.of("city.proto", proto(city).serializedText(), "address.proto", address);
+        ParsedSchema schema = SchemaParser.parse(SchemaType.PROTOBUF, order, references, true);
+        assertThat(roundTrip(schema, "{'to':{'city':{}}}")).isEqualTo("{'to':{'city':{'name':''}}}");
+        ParsedSchema changed = SchemaParser.parse(
+                SchemaType.PROTOBUF,
+                order,
+                Map.of("city.proto", city.replace("string", "int32"), "address.proto", address),
+                true);
+        assertThat(changed.problemsReading(schema, false))
+                .containsExactly("field 'shop.City.name': the reader's int32 cannot read the writer's string");
+        assertThatThrownBy(() -> SchemaParser.parse(SchemaType.PROTOBUF, order, Map.of("address.proto", order), true))
+                .hasMessageContaining("imports itself");
+    }
+
+    @Test
+    void theIndexCountsMapEntriesAsProtocDoes() {
+        ParsedSchema schema = proto(ORDERS);
+        assertThat(schema.recordNames()).containsExactly("shop.Order", "shop.Order.Line", "shop.Order.Note");
+        assertThat(schema.messageIndex("Note")).containsExactly(0, 2);
+        assertThat(schema.recordName(List.of(0, 2))).isEqualTo("shop.Order.Note");
+        assertThat(schema.recordName(List.of(0, 1))).as("counted in the text").isEqualTo("shop.Order.Note");
+        assertThatThrownBy(() -> schema.recordName(List.of(1))).isInstanceOf(InvalidDataException.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            message A { int32 a = ; } | default:1:
+            message A { B b = 1; } | shop.A.b: "B" is not defined
+            message A { int32 a = 1; int32 b = 1; } | shop.A.b: Field number 1 has already been used
+            message A { reserved 1; int32 a = 1; } | shop.A.a: the number 1 is reserved
+            message A { map<double, A> a = 1; } | the key of a map
+            enum E { A = 1; } | shop.E: the first value
+            import 'other.proto'; | 'other.proto' is not among the schema's references
+            """)
+    void errorsNameThePlace(String text, String message) {
+        assertThatThrownBy(() -> proto(PROTO3 + text))
+                .isInstanceOf(InvalidSchemaException.class)
+                .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            int32 a = 1; string b = 2; | bool c = 1; bytes b = 2; float d = 3; |
+            map<string, int32> a = 1; | map<string, int64> b = 1; |
+            int32 a = 1; | oneof o { int32 a = 1; int32 b = 2; } |
+            int32 a = 1; | sint32 a = 1; | field 'shop.A.a': the reader's sint32 cannot read the writer's int32
+            repeated int32 a = 1; | int32 a = 1; | field 'shop.A.a': the reader's single value
+            message B {} | | the reader lacks the writer's message shop.A.B
+            oneof o { int32 a = 1; int32 b = 2; } | oneof o { int32 a = 1; } | field 'shop.A.b': the reader's oneof 'o' lacks
+            int32 a = 1; int32 b = 2; | oneof o { int32 a = 1; int32 b = 2; } | field 'shop.A.b': the writer can set
+            """)
+    void compatibility(String written, String read, String problem) {
+        List<String> problems = proto(PROTO3 + "message A {" + Objects.toString(read, "") + "}")
+                .problemsReading(proto(PROTO3 + "message A {" + written + "}"), false);
+        if (problem == null) {
+            assertThat(problems).isEmpty();
+        } else {
+            assertThat(problems).singleElement().asString().startsWith(problem);
+        }
+    }
+
+    @Test
+    void packageRequiredFieldsAndTypeMatter() {
+        ParsedSchema old = proto("message A {}");
+        assertThat(proto("package p; message A {}").problemsReading(old, false))
+                .singleElement()
+                .asString()
+                .contains("package");
+        assertThat(proto("message A { required int32 a = 1; }").problemsReading(old, false))
+                .singleElement()
+                .asString()
+                .contains("'A.a'", "requires");
+        assertThat(SchemaParser.parse(SchemaType.JSON, "{}").problemsReading(old, false))
+                .singleElement()
+                .asString()
+                .contains("JSON", "PROTOBUF");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            int64 | '5' | 5
+            uint64 | 18446744073709551615 | '18446744073709551615'
+            fixed32 | 4294967295 | 4294967295
+            float | 0.1 | 0.1
+            bytes | 'AP8' | 'AP8='
+            string | null | ''
+            E | 1 | 'ONE'
+            E | 7 | 7
+            repeated sint32 | [-1,2] | [-1,2]
+            map<uint32, E> | {'4294967295':'ONE'} | {'4294967295':'ONE'}
+            map<bool, string> | {'true':'x'} | {'true':'x'}
+            google.protobuf.Timestamp | '2024-05-01T12:00:00.5+02:00' | '2024-05-01T10:00:00.500Z'
+            google.protobuf.Duration | '-1.50s' | '-1.5s'
+            google.protobuf.Int32Value | 0 | 0
+            google.protobuf.Struct | {'a':[1.5,null,{'b':true}]} | {'a':[1.5,null,{'b':true}]}
+            confluent.type.Decimal | '12.50' | 12.50
+            """)
+    void valuesHaveThePlainJsonForm(String type, String written, String read) {
+        String imports = Stream.of(
+                        "google/protobuf/timestamp",
+                        "google/protobuf/duration",
+                        "google/protobuf/wrappers",
+                        "google/protobuf/struct",
+                        "confluent/types/decimal")
+                .map(path -> "import '" + path + ".proto';")
+                .collect(Collectors.joining());
+        ParsedSchema schema =
+                proto(PROTO3 + imports + "message A { " + type + " my_field = 1; } enum E { ZERO = 0; ONE = 1; }");
+        assertThat(roundTrip(schema, "{'myField':" + written + "}")).isEqualTo("{'my_field':" + read + "}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            {'lines':{'k':{'sku':1}}} | field 'lines.k.sku': expected a string, found 1
+            {'states':['NEW','OLD']} | field 'states[1]': expected one of [NEW, FRESH, LOST], found "OLD"
+            {'card':'1','cash':{}} | field 'cash': the oneof 'payment' already has the field 'card'
+            {'Line':{}} | field 'Line': Order has no such field
+            """)
+    void errorsNameTheField(String json, String message) {
+        assertThatThrownBy(() -> roundTrip(proto(ORDERS), json))
+                .isInstanceOf(InvalidDataException.class)
+                .hasMessage(message);
+    }
+
+    @Test
+    void hostileDataMeetsALimit() {
+        ParsedSchema schema = proto("message A { repeated group G = 1 { optional A a = 2; } optional bytes b = 3; }");
+        for (String hex : List.of("1affffffff07", "23".repeat(50_000))) {
+            assertThatThrownBy(
+                            () -> schema.toJson(ByteBuffer.wrap(HexFormat.of().parseHex(hex)), List.of()))
+                    .isInstanceOf(InvalidDataException.class);
+        }
+        assertThatThrownBy(() ->
+                        schema.toJson(ByteBuffer.wrap(HexFormat.of().parseHex("0b0c".repeat(500))), List.of(), 1000))
+                .hasMessageContaining("longer than 1000");
+        assertThatThrownBy(() -> proto("message A {".repeat(100_000))).isInstanceOf(InvalidSchemaException.class);
+    }
+}
