@@ -8,8 +8,8 @@ import java.util.Set;
 import org.apache.kafka.common.record.internal.Record;
 
 /**
- * Which records of one partition are being worked on, and so how far may be committed; and whether the partition is still this member's. Records are handed out and acknowledged on whatever thread the user
- * has, so it is one of the few things here with a lock.
+ * Tracks the unacknowledged records of one partition, the offset that may be committed, and whether this member still owns the
+ * partition. It has a lock, because the application acknowledges records on any thread.
  */
 final class AckLedger {
 

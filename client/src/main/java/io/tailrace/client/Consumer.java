@@ -24,11 +24,12 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records that are committed. Each stream fetches as fast as its subscriber asks for items, and holds at most one answer of each broker, packed as it came; a slow subscriber costs nothing, and one that
- * asks for nothing for an hour stays in its group.
+ * Reads committed records. Each stream fetches as fast as its subscriber requests items, and buffers at most one response per
+ * broker, still compressed. A slow subscriber costs nothing, and one that requests nothing for an hour stays in its group.
  *
- * <p>To end a stream is to cancel it. A stream waits for brokers however long they are away, with a line in the log when one is lost and when it is found. It fails with what the broker said if there is
- * no going on, and with the place if a record cannot be read. Safe from any thread, if the deserializers are.
+ * <p>Cancel a stream to end it. A stream waits for unreachable brokers without a time limit, and logs when it loses and regains
+ * one. It fails with the broker's message on a permanent error, and with the record's position if a record cannot be read. Safe
+ * from any thread, if the deserializers are.
  */
 public final class Consumer<K, V> {
 

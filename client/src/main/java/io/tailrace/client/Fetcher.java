@@ -32,7 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the leaders of a stream's partitions for more, for as long as it takes: finds new leaders, waits for brokers that are away, and goes on where records are gone by age. On the client's context only.
+ * Fetches a stream's partitions from their leaders. It follows new leaders, waits for unreachable brokers, and continues after
+ * records that retention has deleted. It runs only on the client's context.
  */
 final class Fetcher {
 

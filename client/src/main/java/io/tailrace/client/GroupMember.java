@@ -28,7 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a group: takes the partitions that the group gives it, gives back those that another member should have, and commits what is acknowledged. On the client's context only.
+ * One member of a group. It takes the partitions that the group assigns, releases those that it revokes, and commits acknowledged
+ * records. It runs only on the client's context.
  */
 final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steering.Steered {
 

@@ -7,7 +7,7 @@ import java.util.NoSuchElementException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Iterators that do their work when the next element is asked for, and none before: those of streams look ahead. */
+/** Iterators that compute an element only when it is requested. The iterators of Java streams read ahead. */
 final class LazyIterators {
 
     private LazyIterators() {}

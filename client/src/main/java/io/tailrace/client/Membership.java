@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a consumer takes part in a group, where a name and topics do not say it all. Immutable.
+ * The options of a consumer in a group, beyond the group's name and topics. Immutable.
  *
  * <pre>{@code
  * consumer.join(Membership.of("workers", "orders").startingAt(Start.latest()).as("worker-7"));

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What {@link Processing} does with a record on which the work fails. Begin with one of the factories, go on with {@link #then}; at the end of the list the whole processing fails, and the record comes again when it
- * is begun anew.
+ * What {@link Processing} does when the work on a record fails. Start with a factory method and add steps with {@link #then}.
+ * After the last step the whole processing fails, and the record is delivered again when it restarts.
  *
  * <pre>{@code
  * retry(3, Duration.ofMillis(100)).then(deadLetter("orders-dead"))

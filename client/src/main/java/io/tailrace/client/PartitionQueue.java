@@ -9,7 +9,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits to be written to one partition, and the batch that is on its way: one at a time, with the same number whenever it is sent again, so that the broker knows it. Pure.
+ * The records that wait for one partition, and its one batch in flight. A retry keeps its sequence number, so the broker detects
+ * the duplicate. Pure.
  */
 final class PartitionQueue {
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes records. Each is written once and in the order in which it was sent, also if brokers fail meanwhile (KIP-98's sequence numbers, {@code acks=all}).
  *
- * <p>What is sent in one turn, and while the batch before it is on its way, goes out together.
+ * <p>Records that are sent in one event-loop task, or while the previous batch is in flight, form one batch.
  *
  * <p>Safe from any thread, if the serializers are: they run on the thread that subscribes.
  */

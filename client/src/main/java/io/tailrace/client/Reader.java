@@ -19,8 +19,9 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of some partitions, a portion whenever somebody asks for one. A broker is asked again when what it sent last has been taken: so there is never more here than one answer of each, packed as it came,
- * however slow the reader is, and a broker that has nothing holds up no other. On the client's context only.
+ * Reads some partitions and returns their records in portions, on demand. It fetches from a broker again when that broker's last
+ * response is consumed. So it buffers at most one compressed response per broker, and an idle broker delays no other. It runs
+ * only on the client's context.
  */
 final class Reader implements Lifecycle.Part, Steering.Steered {
 

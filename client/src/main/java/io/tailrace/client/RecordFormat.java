@@ -15,7 +15,8 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys or values as bytes, for producers and consumers alike. These two are only the ones that most topics have: every serializer and deserializer of Kafka's does too.
+ * Serializes and deserializes keys or values. These two formats are the most common; any of Kafka's serializers and deserializers
+ * works too.
  *
  * <pre>{@code
  * Consumer<String, Order> orders = client.consumer(strings(), json(Order.class));

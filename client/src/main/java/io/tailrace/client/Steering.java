@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steers one stream while it is open. Give it to the stream, and keep it. Safe from any thread.
+ * Controls one stream while it is open. Pass it to the stream, and keep a reference. Safe from any thread.
  *
  * <pre>{@code
  * Steering wheel = new Steering();

@@ -12,7 +12,7 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of one cluster. Make one and share it: producers and consumers of it share connections and what is known of the cluster.
+ * A client of one cluster. Create one and share it: its producers and consumers share connections and metadata.
  *
  * <pre>{@code
  * TailraceClient client = TailraceClient.create(vertx, ClientOptions.of("localhost:9092"));
@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Uni<RecordMetadata> sent = producer.send(new ProducerRecord<>("greetings", "hello"));
  * }</pre>
  *
- * <p>Nothing happens before somebody subscribes. Safe from any thread; who subscribes on a Vert.x context gets answers and items on it, others on an event loop, which is not to be blocked: nobody can await there what is to come there.
+ * <p>Nothing happens before a subscription. Safe from any thread. A subscriber on a Vert.x context gets results and items on that
+ * context. Other subscribers get them on an event loop; do not block it, or await a result of this client there.
  */
 public final class TailraceClient {
 

@@ -40,7 +40,10 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** Brings the records of one producer to the leaders of their partitions, one request for each broker and turn. On the client's context only. */
+/**
+ * Sends the records of one producer to the leaders of their partitions, in one request for each broker and turn. It runs only on
+ * the client's context.
+ */
 final class Writer implements Lifecycle.Part {
 
     private static final int PRODUCE_VERSION = 12;

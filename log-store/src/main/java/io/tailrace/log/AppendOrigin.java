@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-/** Who wrote the batches of an append, and so how far they are trusted. */
+/** The source of an append's batches, which decides how much of them is checked. */
 public enum AppendOrigin {
     /** A producer: everything is checked, offsets and leader epoch are assigned. */
     CLIENT,
@@ -15,7 +15,7 @@ public enum AppendOrigin {
     /** A leader's log, copied by a follower: offsets and epochs stand as they are, only integrity and order are checked. */
     REPLICATION;
 
-    /** Whether it is a producer of some kind, of whose batches everything is checked. */
+    /** Whether the source is a producer of some kind, so that its batches are fully checked. */
     public boolean isProducer() {
         return this == CLIENT || this == GATEWAY;
     }

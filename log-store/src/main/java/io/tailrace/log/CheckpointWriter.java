@@ -28,7 +28,8 @@ final class CheckpointWriter {
     private final Map<TopicPartition, PartitionLog> logs;
     private final CheckpointTiers tiers = new CheckpointTiers();
     private final List<PartitionLog> notedBefore = new ArrayList<>(0);
-    // Names whose deletion no checkpoint on disk knows of yet, and those of them that the one in the ticket knows of.
+    // Deleted partitions that no checkpoint on disk reflects yet, and those of them that the checkpoint in the ticket
+    // reflects.
     private final Set<TopicPartition> deleted = new LinkedHashSet<>();
     private final Set<TopicPartition> deletedInTicket = new LinkedHashSet<>();
 
@@ -151,7 +152,7 @@ final class CheckpointWriter {
         notedBefore.forEach(log -> log.state().syncs().truncationNoted());
         notedBefore.clear();
         deletedInTicket.clear();
-        state.movedStarts().clear(); // nobody waits for room: records are deleted to make some
+        state.movedStarts().clear(); // do not wait for space: deleting records frees it
         startsInTicket.clear();
     }
 

@@ -31,7 +31,8 @@ public final class CopyTicket {
     private final Path target;
     private final List<Part> parts;
     private final long reach;
-    // Written by who copies, read by the shard's thread once it has the ticket back: the hand-over orders the two.
+    // Written by the copying thread, read by the shard's thread once it has the ticket back. The hand-over orders the
+    // two.
     private long bytes;
     private @Nullable StorageException fault = new StorageException(Kind.IO, "the copy was not finished");
     private boolean isTargetAtFault;

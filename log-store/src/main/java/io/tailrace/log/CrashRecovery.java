@@ -8,14 +8,14 @@ import io.tailrace.log.segment.Segments;
 import java.util.List;
 
 /**
- * What a crash left to be done for one log. It waits until the log is first used, or {@link ShardLog#recoverNext} comes to it: a node with
- * ten thousand partitions serves before it has looked at any.
+ * Recovers one log after a crash. It runs when the log is first used or {@link ShardLog#recoverNext} reaches it, so a node with
+ * ten thousand partitions serves before it has recovered any.
  *
- * <p>Loading the log has checked what lies above its recovery point and cut off what is torn. Here the journal's entries that the segments
- * lack are appended, and the log gets its durable end. Nobody may see a smaller one than before the crash, so what is in the segments alone
- * is synced at once (most often that finds nothing to do). So is a log without entries that ends where the checkpoint says: a cut may be
- * in memory only, and what it took would come back into the middle of what is appended next. What is in the journal, too, is as durable as
- * it was (and a cut before it is on disk); its segments are synced later, by a ticket nobody waits for, after which the log no longer needs
+ * <p>Loading the log has already checked the batches above the recovery point and removed a torn end. This class appends the
+ * journal entries that the segments lack, and sets the durable end. That end must not be lower than before the crash, so data
+ * that is only in the segments is synced at once; usually there is none. A log without entries that ends at its checkpoint is
+ * synced too: a truncation may not be on disk, and its batches could reappear among new ones. Data that is also in the journal is
+ * still durable, as is any truncation before it. A background sync covers those segments later, and then the log no longer needs
  * the old journal.
  *
  * @param entries of this log, in their order

@@ -4,7 +4,10 @@ package io.tailrace.log;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The logs whose files have room behind their batches. Those that nobody writes to give it back: other programs read these files too. */
+/**
+ * The logs with preallocated space after their batches. Idle logs release that space, because other programs read these files
+ * too.
+ */
 final class FileRooms {
 
     private static final long NOT_LOOKED_AT = -1;

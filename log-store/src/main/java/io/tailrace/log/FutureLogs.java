@@ -37,7 +37,7 @@ final class FutureLogs {
         return partition + "." + unique + SUFFIX;
     }
 
-    /** The partition whose copy has that name; empty if it is no such name. */
+    /** The partition for the name of a copy; empty if it is no such name. */
     static Optional<TopicPartition> partition(String name) {
         Matcher matcher = NAME.matcher(name);
         return matcher.matches()
@@ -64,7 +64,7 @@ final class FutureLogs {
                 }
             }
         } catch (StorageException offline) {
-            return; // whoever opens that directory next tells
+            return; // the next use of that directory reports it
         }
         for (Copy copy : complete) {
             Path path = copy.home().resolve(copy.name());

@@ -8,7 +8,7 @@ import io.tailrace.log.segment.SegmentListing;
 import java.nio.file.Path;
 
 /**
- * Looks at a log that is not in use from outside: whether it is worth loading for retention. Names, sizes and times of its files tell.
+ * Decides from the names, sizes and times of its files whether an unloaded log is worth loading for retention.
  *
  * <p>The time of a file stands for that of its records, as it is at least as late for what producers write as it happens. A log that is not in
  * use and was given old records late, by a copy, keeps them until they have lain here for {@code retention.ms}, or until it is used.

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogCleaning {
 
-    /** A log that nobody uses is looked at so often: time may have made a pass due. */
+    /** An idle log is checked this often, because time alone can make a pass due. */
     private static final long IDLE_LOOK_MS = 3_600_000;
 
     private static final long NEVER = -1;
@@ -139,8 +139,8 @@ final class LogCleaning {
     /**
      * See {@link PartitionLog#takeIn}.
      *
-     * <p>Blocks for a few renames and directory syncs. If one of them fails, nobody knows which segments there are but the next
-     * start, so the log goes offline.
+     * <p>Blocks for a few renames and directory syncs. If one of them fails, only the next start can find out which segments
+     * exist, so the log goes offline.
      */
     boolean takeIn(CleaningClaim shown, Replacement replacement) {
         Disk disk = state.shard().bench().disk();
@@ -186,7 +186,7 @@ final class LogCleaning {
         return claim == shown && !shown.isVoid() && state.fault() == null;
     }
 
-    /** Whether a pass is under way, or somebody copies the segments. */
+    /** Whether a pass is running, or a move copies the segments. */
     boolean isBusy() {
         return isPaused || (claim != null && !claim.isVoid());
     }
@@ -200,7 +200,7 @@ final class LogCleaning {
         }
     }
 
-    /** The segments stay as they are until {@link #resume}: somebody copies them. */
+    /** Keeps the segments unchanged until {@link #resume}, while they are copied. */
     void pause() {
         voidClaim();
         isPaused = true;

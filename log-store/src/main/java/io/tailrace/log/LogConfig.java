@@ -10,9 +10,9 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
 
 /**
- * The settings of one topic, parsed and checked, grouped by who reads them. Names, meanings and defaults are Kafka's but
- * for {@code flush.messages}, which is 1 here: a batch counts when it is on disk (the design's durability section). {@link
- * TopicSettings} has every name with its default, range and description.
+ * The settings of one topic, parsed, checked and grouped by the component that uses them. Names, meanings and defaults are
+ * Kafka's, except that {@code flush.messages} is 1: a batch counts when it is on disk. {@link TopicSettings} has every name with
+ * its default, range and description.
  *
  * <p>Immutable. A changed topic gets a new instance: {@code LogConfig.from(overrides)} with the broker's defaults already
  * merged into the map, or one of the {@code with…} methods.
@@ -91,7 +91,7 @@ public record LogConfig(
      * @param maxBatchBytes {@code max.message.bytes}: the greatest batch, as compressed by its producer
      * @param maxDecompressedRecordBytes {@code max.decompressed.message.bytes}: the greatest single record after
      *     decompression
-     * @param timestampType who gives the timestamp
+     * @param timestampType whether the producer or the broker sets the timestamp
      * @param timestampBeforeMaxMs how far a producer's timestamp may lie in the past
      * @param timestampAfterMaxMs how far it may lie in the future
      */

@@ -4,7 +4,7 @@ package io.tailrace.log;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.segment.Segments;
 
-/** Takes records away: at the end, where a leader's history differs; at the start, where they have had their time. */
+/** Removes records from a log: at the end where the leader's history differs, and at the start where they have expired. */
 record LogCut(LogState state, Staging staging) {
 
     /** See {@link PartitionLog#truncateTo}. */
@@ -35,7 +35,7 @@ record LogCut(LogState state, Staging staging) {
         loaded.segments().restartAt(offset);
         loaded.epochs().clear();
         state.startAt(offset);
-        state.files().removeSnapshots(any -> true); // what they tell of is not the history of what comes next
+        state.files().removeSnapshots(any -> true); // they describe a history that no longer applies
         cut(loaded, offset);
         state.syncs().syncedTo(offset); // there is nothing below it that could be lost
     }

@@ -143,7 +143,7 @@ public final class LogDirectories {
         return listings;
     }
 
-    /** Greater than the sequence of any checkpoint found, so that the latest can be told. */
+    /** Greater than the sequence of any checkpoint found, so that newer checkpoints sort last. */
     long firstSequence() {
         return firstSequence;
     }

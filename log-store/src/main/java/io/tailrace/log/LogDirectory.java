@@ -10,8 +10,8 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's view of one log directory: whether it is usable, and how full. Once offline it stays so until the process starts
- * anew: a device that failed a write may have lost others.
+ * One shard's view of one log directory: whether it is usable, and how full. Once offline it stays so until the process restarts:
+ * a device that failed a write may have lost others.
  */
 final class LogDirectory {
 
@@ -71,7 +71,7 @@ final class LogDirectory {
         }
     }
 
-    /** Does work whose failure takes the directory offline. */
+    /** Runs work, and takes the directory offline if it fails. */
     void attempt(Runnable work) {
         try {
             work.run();

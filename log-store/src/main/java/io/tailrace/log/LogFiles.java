@@ -41,13 +41,13 @@ final class LogFiles {
         this.partition = partition;
     }
 
-    /** Made when it is needed: there may be ten thousands of logs that nobody uses. */
+    /** Created when needed, because there may be tens of thousands of idle logs. */
     Path directory() {
         Path moved = aside;
         return moved == null ? home.resolve(partition.toString()) : moved;
     }
 
-    /** Nobody uses the log: forgets what can be found out again. */
+    /** Forgets what can be computed again, because the log is idle. */
     void rest() {
         snapshots = null;
     }
@@ -56,7 +56,7 @@ final class LogFiles {
         return directory().resolve(name);
     }
 
-    /** Makes the directory and says whose it is; neither is durable before {@link #addCreation}'s ticket is. */
+    /** Creates the directory and writes its topic id. Neither is durable before {@link #addCreation}'s ticket is synced. */
     void create(Uuid topicId) {
         disk.createDirectories(directory());
         try (DiskFile metadata = disk.open(file(PartitionMetadata.FILE), OpenMode.TRUNCATE)) {
@@ -140,7 +140,7 @@ final class LogFiles {
         });
     }
 
-    /** Removes what tells of producers and epochs: the batches, or the shard's checkpoint, know as well. */
+    /** Removes the files about producers and epochs. They can be rebuilt from the batches or the shard's checkpoint. */
     void removeDerived() {
         snapshots = null; // a ticket of a log that was here before may have written one
         removeSnapshots(any -> true);
@@ -157,7 +157,7 @@ final class LogFiles {
     /**
      * Renames the directory out of the way.
      *
-     * @param retired is told, if the name says that it is to be removed, what is in it, and it last
+     * @param retired receives the files and then the directory, if its name marks it for removal
      */
     void moveTo(Path target, Consumer<Path> retired) {
         disk.rename(directory(), target);

@@ -26,7 +26,7 @@ import java.util.Set;
  * One log on its way to another log directory. Its files are copied while it is in use, piece by piece; what has come meanwhile is the next piece. When
  * little is left, the shard's thread copies that and goes on in the copy.
  *
- * <p>Sealed segments do not change, as compaction waits for the end of the move. If the log is cut, the copy begins anew.
+ * <p>Sealed segments do not change, as compaction waits for the end of the move. If the log is truncated, the copy starts over.
  */
 final class LogMove {
 

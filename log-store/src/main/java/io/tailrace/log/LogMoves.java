@@ -18,7 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logs of a shard that are wanted in another log directory of the node. They move one after the other, and stay in use:
+ * Moves logs of a shard to another log directory of the node. They move one after the other, and stay in use:
  *
  * <pre>{@code
  * moves.want(partition, directory);
@@ -67,7 +67,7 @@ public final class LogMoves {
     private @Nullable CopyTicket out;
     private boolean isAlmostThere;
 
-    /** The move that the ticket was for, if nobody wants it any more. */
+    /** The move that the ticket was for, if it has been cancelled since. */
     private @Nullable LogMove cancelled;
 
     /** @param logs those of the shard, as they come and go */
@@ -329,9 +329,9 @@ public final class LogMoves {
     }
 
     /**
-     * Goes on in the copy, if that lacks little. At the end of a turn, while no ticket is out that somebody waits for.
+     * Switches to the copy if it is almost complete. Call this at the end of a turn, while no sync of appends is in progress.
      *
-     * @param failures is told if the log went offline
+     * @param failures receives the log if it goes offline
      */
     void finish(List<LogFailure> failures) {
         LogMove current = move;

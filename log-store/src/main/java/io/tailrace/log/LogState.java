@@ -16,9 +16,8 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a log is at the moment: its offsets, what of it is in memory, whether it works. The parts of a {@link PartitionLog} share
- * it, and each does one thing to it: {@link Staging} appends, {@link LogCut} takes away, {@link LogCleaning} compacts,
- * {@link LogTickets} syncs.
+ * The current state of a log: its offsets, its parts in memory, and whether it is online. The parts of a {@link PartitionLog}
+ * share it: {@link Staging} appends, {@link LogCut} truncates, {@link LogCleaning} compacts, {@link LogTickets} syncs.
  */
 final class LogState {
 
@@ -54,7 +53,7 @@ final class LogState {
     private @Nullable StorageException fault;
 
     /**
-     * @param log whose state this is: it is what the shard knows the log by
+     * @param log the owner of this state, by which the shard knows the log
      * @param known what is known of a log that is there; {@link LogCheckpoint#empty} for a new one
      */
     LogState(
@@ -201,12 +200,12 @@ final class LogState {
         recovery = left;
     }
 
-    /** Whether a crash left something that nobody has looked at yet. */
+    /** Whether the log still needs recovery after a crash. */
     boolean isUnrecovered() {
         return recovery != null;
     }
 
-    /** Does what a crash left to be done. A log that this fails for is offline, which whoever uses it is told. */
+    /** Recovers the log after a crash. If that fails the log goes offline, and its next use reports that. */
     void settle() {
         if (recovery != null && fault() == null) {
             try {
@@ -223,7 +222,7 @@ final class LogState {
         return loaded;
     }
 
-    /** What is left of it in memory, if it was used and then nobody did for a while. */
+    /** The summary that stays in memory after an idle log was unloaded. */
     @Nullable
     RestingLog resting() {
         return resting;
@@ -234,7 +233,7 @@ final class LogState {
         resting = RestingLog.empty();
     }
 
-    /** Somebody reads or writes the log; housekeeping is no use. */
+    /** Notes a read or write of the log. Housekeeping does not count. */
     void used() {
         usedAtMs = shard.nowMs();
     }
@@ -443,7 +442,7 @@ final class LogState {
         return fault != null ? fault : home.fault();
     }
 
-    /** Does work after whose failure the log is offline, unless the disk was full. */
+    /** Runs work. If it fails the log goes offline, unless the disk was full. */
     <T> T guarded(Supplier<T> work) {
         try {
             return work.get();

@@ -15,7 +15,7 @@ import io.tailrace.log.segment.Unsynced;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one log puts into tickets, and what it learns when they come back. */
+/** Adds the unsynced files of one log to a {@link SyncTicket}, and advances the log's durable end after the sync. */
 final class LogTickets {
 
     private final LogState state;
@@ -60,7 +60,10 @@ final class LogTickets {
         shard.requestCheckpoint(state.partition());
     }
 
-    /** A cut may have taken epochs from the history that are in the log's own file: the whole of it goes into the checkpoint until that is written anew. */
+    /**
+     * Truncation may have removed epochs that are still in the log's own file. Until that file is rewritten, the checkpoint holds
+     * the whole history.
+     */
     void epochsCut(LeaderEpochs epochs) {
         pendingEpochs = List.copyOf(epochs.entries());
     }
@@ -151,8 +154,8 @@ final class LogTickets {
     }
 
     /**
-     * Puts the segments into a ticket that nobody waits for, so that the journal can be written over. Not while a ticket that
-     * somebody waits for has some of them: that one will do.
+     * Adds the segments to a background ticket, so that the journal can be overwritten. It does nothing while a ticket for
+     * appends already has some of them.
      */
     void collectInBackground(SyncTicket ticket) {
         if (state.fault() != null || syncs.isInTicket() || !inBackground.isEmpty() || unsynced.isEmpty()) {
@@ -176,7 +179,7 @@ final class LogTickets {
                 && !syncs.isDue(state.config().flush(), shard.nowMs());
     }
 
-    /** Whether a ticket that nobody waits for has some of the log's files. */
+    /** Whether a background ticket has some of the log's files. */
     boolean isInBackground() {
         return !inBackground.isEmpty();
     }
@@ -191,7 +194,7 @@ final class LogTickets {
     void synced(SyncTicket.Promise promise) {
         if (promise.truncations() != syncs.truncations()) {
             if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
-                files.removeSnapshot(promise.snapshotOffset()); // it tells of what the cut took
+                files.removeSnapshot(promise.snapshotOffset()); // it describes truncated batches
             }
             return;
         }

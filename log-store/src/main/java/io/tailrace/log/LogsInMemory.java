@@ -6,17 +6,17 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Decides which of the logs that are in memory are to leave it: those that nobody used for {@link #IDLE_MS}, and above a number of them also others, the
- * ones used last staying. The number is less the more logs there are, as each takes memory, too, while it rests.
+ * Decides which logs are unloaded from memory: those unused for {@link #IDLE_MS}, and the least recently used ones above a limit.
+ * The limit falls as the number of logs grows, because an unloaded log takes some memory too.
  *
- * <p>The logs stand in a queue. The one in front goes unless it was used since it was put there; then it goes back to the end. So a use costs nothing here,
- * and a look at logs that are all to stay costs the same however many there are.
+ * <p>The logs form a queue. The first one is unloaded, unless it was used since it was queued; then it moves to the end. So using
+ * a log costs nothing here, and a check that unloads none takes constant time.
  *
  * @param <L> a log
  */
 final class LogsInMemory<L> {
 
-    /** So long nobody has used a log that goes though there is room for it. */
+    /** A log that is unused for this long is unloaded even if there is room for it. */
     static final long IDLE_MS = 300_000;
 
     private record Place<L>(L log, long sinceMs) {}
@@ -36,7 +36,7 @@ final class LogsInMemory<L> {
 
     /**
      * @param room for so many logs there is memory if no others rest
-     * @param usedAtMs when somebody last used a log
+     * @param usedAtMs when a log was last used
      */
     LogsInMemory(int room, ToLongFunction<L> usedAtMs) {
         this.room = room;
@@ -48,7 +48,7 @@ final class LogsInMemory<L> {
     }
 
     /**
-     * Above this number logs go however short nobody has used them.
+     * Above this number, even recently used logs are unloaded.
      *
      * @param all how many logs there are, in memory or not
      */

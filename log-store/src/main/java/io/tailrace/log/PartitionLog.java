@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Four offsets, each at most the next: {@link #logStartOffset} &le; {@link #durableEndOffset} &le; {@link #logEndOffset}
  * &le; {@link #nextOffset}. The high watermark is not known here: methods that must respect it take it as an argument.
  *
- * <p>Batches are staged by {@link #append} and written by {@link ShardLog#endTurn}, which tells the failures. A log whose
- * device failed is offline: it rejects appends with KAFKA_STORAGE_ERROR and serves no reads until the process starts anew.
- * Appends and reads answer that as a value; the other methods throw {@link StorageException}, after which the log is offline
- * (unless it is of kind NO_SPACE).
+ * <p>{@link #append} stages batches; {@link ShardLog#endTurn} writes them and returns the failures. After a device failure the
+ * log is offline until the process restarts: it rejects appends with KAFKA_STORAGE_ERROR and serves no reads. Appends and reads
+ * return that as a value. The other methods throw {@link StorageException}, which takes the log offline unless its kind is
+ * NO_SPACE.
  *
- * <p>While nobody uses it, a log is a dozen fields: segments, indexes, epochs and producers are loaded when first needed.
+ * <p>An unused log is a dozen fields: segments, indexes, epochs and producers are loaded when first needed.
  */
 public final class PartitionLog {
 
@@ -155,7 +155,7 @@ public final class PartitionLog {
     /**
      * As above.
      *
-     * @param facts of the records of the one batch, or null if nobody has read them
+     * @param facts of the records of the one batch, or null if they have not been read
      */
     public AppendResult append(
             ByteBuffer batches,
@@ -249,7 +249,7 @@ public final class PartitionLog {
         return epochs().epochAt(offset);
     }
 
-    /** Asked for with each fetch, also by who has read all there is: a log is not loaded for that. */
+    /** Does not load the log, because every fetch calls it, even at the end of the log. */
     private LeaderEpochs epochs() {
         RestingLog resting = state.resting();
         return resting == null || state.fault() != null ? state.loaded().epochs() : resting.epochs();

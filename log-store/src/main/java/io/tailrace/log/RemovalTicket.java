@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Some files and directories that nobody needs any more, in the order in which they have to go. They are handed out rather than deleted by the
- * shard, because a file system takes its time to free a large file: tens of milliseconds for each 100 MB in its cache.
+ * Obsolete files and directories, in the order of their deletion. Another thread deletes them, because a file system needs tens
+ * of milliseconds for each 100 MB in its cache.
  *
- * <p>Immutable. Whoever takes one has to see to it; a ticket that is lost leaves its files to the next start.
+ * <p>Immutable. The caller must run the ticket; a lost ticket leaves its files to the next start.
  */
 public final class RemovalTicket {
 

@@ -5,7 +5,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** Files and directories that nobody needs any more, and when they may go ({@code file.delete.delay.ms}). Forgotten by a stop: a start finds them. */
+/**
+ * Obsolete files and directories, and when they may be deleted ({@code file.delete.delay.ms}). The list is not saved: a start
+ * finds them again.
+ */
 final class Removals {
 
     /** @param order in which they came, so that a directory goes after its files */

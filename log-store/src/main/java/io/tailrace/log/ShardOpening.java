@@ -79,7 +79,7 @@ final class ShardOpening {
             log.state().syncs().checkpointedAt(entry.log().recoveryPoint());
             return log;
         }
-        state.requestCheckpoint(); // it is to say of what was created before the crash whose it is
+        state.requestCheckpoint(); // it records the topic ids of logs created before the crash
         Path directory = home.path().resolve(found.partition().toString());
         long recoveryPoint = entry == null ? 0 : entry.log().recoveryPoint();
         long logStart = entry == null ? 0 : entry.log().logStartOffset();
@@ -129,7 +129,7 @@ final class ShardOpening {
         return log;
     }
 
-    /** A ticket may have been about to write what tells of the log that was here before. */
+    /** A ticket may have been about to write derived files of the log that was here before. */
     private static void forgetDerived(PartitionLog log) {
         try {
             log.state().files().removeDerived();
@@ -139,8 +139,9 @@ final class ShardOpening {
     }
 
     /**
-     * What the journal has of a log that no checkpoint knows was never promised: the first ticket that a log is in has a checkpoint, too. It may be of
-     * a deleted log of the same topic, whose place this one takes. Unless a checkpoint cannot be read, and who it knew is not known.
+     * Journal entries of a log that is in no checkpoint were never acknowledged, because a log's first ticket has a checkpoint
+     * too. They may belong to a deleted log of the same topic. This does not hold if a checkpoint is unreadable, as its logs are
+     * unknown.
      */
     private long floorOfUnknown(LogDirectories.Listing listing) {
         return listing.isWhole() ? firstSequence - 1 : 0;

@@ -84,12 +84,12 @@ final class ShardState {
         return inMemory;
     }
 
-    /** Files that nobody needs any more, to be removed a few at a time. */
+    /** Obsolete files, to be removed a few at a time. */
     Removals removals() {
         return removals;
     }
 
-    /** Logs that were written to and whose files are longer than they are. */
+    /** Logs that were written to and have preallocated space in their files. */
     FileRooms rooms() {
         return rooms;
     }
@@ -153,7 +153,7 @@ final class ShardState {
         return Long.toHexString(firstSequence) + "x" + config.shard() + "x" + names++;
     }
 
-    /** The last time the host told. */
+    /** The last time that the host passed in. */
     long nowMs() {
         return nowMs;
     }
@@ -162,7 +162,7 @@ final class ShardState {
         this.nowMs = nowMs;
     }
 
-    /** @param retired is told the files that only wait for their removal */
+    /** @param retired receives the files that only wait for their removal */
     LogLoader loader(Consumer<Path> retired) {
         return new LogLoader(bench, config.producers(), retired, nowMs);
     }

@@ -39,7 +39,7 @@ final class SyncState {
         wasJournaled = true;
     }
 
-    /** The journal may have an entry of the log, but nobody may rely on it. */
+    /** The journal may have an entry of the log, but that is not certain. */
     void mayBeJournaled() {
         wasJournaled = true;
     }
@@ -158,7 +158,7 @@ final class SyncState {
         wasJournaled = false;
     }
 
-    /** Whether a ticket that somebody waits for is about the log's segments. */
+    /** Whether a ticket that appends wait for covers the log's segments. */
     boolean isInTicket() {
         return isInTicket;
     }

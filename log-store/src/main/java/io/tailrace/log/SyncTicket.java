@@ -17,11 +17,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one group commit has to make durable. The shard hands it to a sync thread, which calls {@link #sync}, and tells the
- * shard the outcome: {@link ShardLog#onSynced} or {@link ShardLog#onSyncFailed}. At most one ticket is out at a time; what is
- * written meanwhile goes into the next one, which the first {@link ShardLog#endTurn} after the outcome hands out.
+ * The files that one group commit must sync. The shard passes the ticket to a sync thread, which calls {@link #sync}. The outcome
+ * goes to {@link ShardLog#onSynced} or {@link ShardLog#onSyncFailed}. At most one ticket is in progress. Later writes go into the
+ * next one, which the first {@link ShardLog#endTurn} after the outcome returns.
  *
- * <p>Order: first the data, then the small files that are only true once the data is there, last the directories.
+ * <p>It syncs the data first, then the small files that describe the data, and the directories last.
  */
 public final class SyncTicket {
 
@@ -160,7 +160,7 @@ public final class SyncTicket {
     /**
      * As {@link #write}, with files that it takes the place of.
      *
-     * @param onlyIfRoom whether all may stay as it was while the disk is full: {@link #lackedRoom} tells
+     * @param onlyIfRoom whether a full disk may skip the write; {@link #lackedRoom} reports that
      */
     void write(LogDirectory directory, Path file, byte[] content, List<Path> replaced, boolean onlyIfRoom) {
         WhenFull whenFull = onlyIfRoom ? WhenFull.REPORT : WhenFull.FAIL;

@@ -2,7 +2,7 @@
 package io.tailrace.protocol;
 
 /**
- * What one request frame may cost.
+ * Limits on the size of one request frame and on the work of parsing it.
  *
  * <p>Bytes alone do not bound it: kafka-clients turns two bytes of an array element into an object of a hundred, so a frame of 100 MiB could ask
  * for gigabytes of heap. Every object that the generated readers make takes at least one primitive read from the frame, so the
@@ -19,7 +19,7 @@ public record FrameLimits(int frameBytes, int readCount) {
     /** Before authentication only three small APIs are answered; Kafka's clients stay below 64 KiB, Kerberos tickets included. */
     private static final int STRANGER_FRAME_BYTES = 512 * 1024;
 
-    /** A fetch of 100,000 partitions takes about 900,000 reads; nobody sends more of them at once. */
+    /** A fetch of 100,000 partitions takes about 900,000 reads; no client sends more at once. */
     private static final int READS = 1_000_000;
 
     private static final int STRANGER_READS = 10_000;
@@ -30,12 +30,12 @@ public record FrameLimits(int frameBytes, int readCount) {
         }
     }
 
-    /** For those who have not said who they are. */
+    /** The limits for a client that has not logged in. */
     public static FrameLimits beforeAuthentication() {
         return new FrameLimits(STRANGER_FRAME_BYTES, STRANGER_READS);
     }
 
-    /** For those who have. */
+    /** The limits for a client that has logged in. */
     public static FrameLimits afterAuthentication() {
         return new FrameLimits(KAFKA_FRAME_BYTES, READS);
     }

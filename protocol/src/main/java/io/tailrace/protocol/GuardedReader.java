@@ -6,17 +6,17 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Readable;
 
 /**
- * Lets kafka-clients' generated readers read a frame, but not more often than agreed, and never beyond its end.
+ * Lets kafka-clients' generated readers read a frame, with a limited number of reads and never beyond its end.
  *
  * <p>The generated readers of 4.4 check an array's length against the remaining bytes and against a million, and set room for a thousand
  * aside at first. What they do not bound is nesting and amplification: a million empty structures of two bytes each are a frame of 2 MB and
  * some hundred MB of objects. Here each object costs at least one of a limited number of reads ({@link FrameLimits#readCount()}).
  *
- * <p>Byte ranges and records are slices of the frame's buffer, not copies; {@link #handedOutSlices()} tells whether there are any, so that
- * the buffer of a frame without them can be given back as soon as it is parsed.
+ * <p>Byte ranges and records are slices of the frame's buffer, not copies. If {@link #handedOutSlices()} is false, the buffer can
+ * be released as soon as it is parsed.
  *
- * <p>Whoever pays for the objects is asked by a {@link Meter} as they are made, {@value #SLAB_READS} reads at a time; if there is no room
- * for more, reading ends with {@link NoRoomException}, and the frame may be read again, from its start, by a new reader.
+ * <p>A {@link Meter} charges for the objects as they are made, {@value #SLAB_READS} reads at a time. If there is no room, reading
+ * ends with {@link NoRoomException}, and a new reader may read the frame again from its start.
  *
  * <p>One thread at a time. Every method may throw {@link MalformedFrameException}, {@link NoRoomException}, or a runtime exception of kafka-clients or of
  * {@link ByteBuffer}, which {@link RequestBody} turns into one.

@@ -2,9 +2,9 @@
 package io.tailrace.protocol;
 
 /**
- * The bytes of a frame are no request. The connection they came from cannot be understood any further and is closed.
+ * A frame is not a valid request. Later bytes of its connection cannot be interpreted, so the connection closes.
  *
- * <p>Carries no stack trace: a flood of garbage shall not cost one each.
+ * <p>It has no stack trace, so that a flood of invalid frames stays cheap.
  */
 public final class MalformedFrameException extends RuntimeException {
 

@@ -20,7 +20,7 @@ public final class RequestBody {
         } catch (MalformedFrameException | NoRoomException e) {
             throw e;
         } catch (RuntimeException e) {
-            // The readers answer nonsense with whatever exception comes up; none of them tells more than that.
+            // The readers throw arbitrary exceptions for invalid bytes, and none of them has more details.
             throw new MalformedFrameException("broken " + head.api() + " v" + head.version(), e);
         }
     }

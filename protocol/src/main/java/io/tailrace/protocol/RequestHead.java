@@ -16,8 +16,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
  *  .. tagged fields    header version 2 only, that is: when the version of this API is flexible
  * </pre>
  *
- * <p>The first 8 bytes have this form in every version of every API. The rest is read only when the version is one that kafka-clients
- * knows; otherwise nobody can say what it looks like, and {@link #clientId} is empty. Tags of the header are skipped: none has been defined.
+ * <p>The first 8 bytes have this form in every version of every API. The rest is read only if kafka-clients knows the version;
+ * otherwise {@link #clientId} is empty. Tagged fields of the header are skipped, as none is defined.
  *
  * @param clientId empty if null
  */

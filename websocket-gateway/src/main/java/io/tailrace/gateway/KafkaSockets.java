@@ -6,7 +6,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
 
-/** Kafka's own protocol within WebSockets; the broker brings it, with the rules of its listeners. */
+/** Serves Kafka's protocol over WebSockets. The broker implements it with the rules of its listeners. */
 @FunctionalInterface
 public interface KafkaSockets {
 

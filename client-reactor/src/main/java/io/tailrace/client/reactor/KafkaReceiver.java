@@ -10,7 +10,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Reads as a member of a group. Records come as fast as they are asked for, on an event loop, which is not to be blocked: {@code publishOn} leaves it. To end it is to cancel the stream.
+ * Reads records as a member of a group, as fast as the subscriber requests them. They arrive on an event loop that must not be
+ * blocked; use {@code publishOn} to leave it. Cancel the stream to stop.
  *
  * <pre>{@code
  * KafkaReceiver.create(options.subscription(List.of("orders")))

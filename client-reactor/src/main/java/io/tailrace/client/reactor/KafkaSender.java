@@ -8,7 +8,7 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Writes records, each once and in their order. Results come on an event loop, which is not to be blocked. */
+/** Writes records, each once and in order. Results arrive on an event loop that must not be blocked. */
 public interface KafkaSender<K, V> {
 
     /** As {@link KafkaReceiver#create(ReceiverOptions)}. */

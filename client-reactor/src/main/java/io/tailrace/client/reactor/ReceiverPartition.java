@@ -9,7 +9,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A partition that a stream of a {@link KafkaReceiver} has. To seek takes a moment: records from before may still be received meanwhile. */
+/**
+ * A partition that is assigned to a stream of a {@link KafkaReceiver}. Seeking takes a moment, during which records from the old
+ * position may still arrive.
+ */
 public final class ReceiverPartition {
 
     private static final Logger log = LoggerFactory.getLogger(ReceiverPartition.class);

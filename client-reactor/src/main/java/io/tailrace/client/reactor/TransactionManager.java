@@ -10,8 +10,9 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The transactions of a {@link KafkaSender}, one after the other. What it sends between {@link #begin} and {@link #commit} can be read together or not at all; so it is with what {@link
- * KafkaReceiver#receiveExactlyOnce} has read.
+ * Runs the transactions of a {@link KafkaSender}, one after the other. Records sent between {@link #begin} and {@link #commit}
+ * become visible together or not at all. The offsets that {@link KafkaReceiver#receiveExactlyOnce} has read are committed with
+ * them.
  */
 public interface TransactionManager {
 

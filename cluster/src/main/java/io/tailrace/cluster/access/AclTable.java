@@ -19,7 +19,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.server.authorizer.internals.CidrUtils;
 
 /**
- * Rules, laid out to be asked for every request: a look costs the rules of the resource, however many others there are. Immutable.
+ * Access rules (ACLs), indexed for checking every request. A check reads only the rules of its resource. Immutable.
  *
  * <p>Decides as Kafka's own authorizer: one DENY outweighs all; READ, WRITE, DELETE and ALTER allow DESCRIBE with them, ALTER_CONFIGS allows DESCRIBE_CONFIGS.
  */

@@ -2,16 +2,17 @@
 package io.tailrace.cluster.bus;
 
 /**
- * What a partition-log shard can be asked, at {@link Addresses#log}.
+ * A request to a log shard, which listens at {@link Addresses#log}.
  *
- * <p><b>Contract of the shard.</b> It answers each request exactly once, unless the process dies; also when it stops. Refusals are values
- * inside the reply, one per partition, in the order of the request. A request names only partitions of that shard ({@link
- * PartitionKey#shard}); one that it does not host is answered with {@code NOT_LEADER_OR_FOLLOWER} or {@code UNKNOWN_TOPIC_ID}.
+ * <p><b>Contract of the shard.</b> It answers each request exactly once, also when it stops, unless the process dies. Errors are
+ * values in the reply, one per partition, in the order of the request. A request names only partitions of that shard
+ * ({@link PartitionKey#shard}). A partition that the shard does not host gets {@code NOT_LEADER_OR_FOLLOWER} or
+ * {@code UNKNOWN_TOPIC_ID}.
  *
  * <p><b>Order.</b> Requests of one sender are taken in the order sent; replies may overtake each other.
  *
- * <p><b>Deadlines</b> are milliseconds since the epoch and are kept by the shard, never by giving up on its reply: a caller that walked away
- * would free buffers that the shard still reads.
+ * <p><b>Deadlines</b> are milliseconds since the epoch, and the shard enforces them. A caller never stops waiting by itself,
+ * because it would free buffers that the shard still reads.
  *
  * @param <R> the reply
  */

@@ -10,11 +10,11 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who wins: what was set on one node at run time, then what was set for all nodes at run time, then the node's own properties file, then the
- * default. What is set on a topic or a group goes before all of these.
+ * The sources of a setting, in order of precedence: this node's dynamic settings, cluster-wide dynamic settings, the node's
+ * properties file, the default. A setting on a topic or group overrides them all.
  *
- * <p>Of several names for one thing (milliseconds, minutes, hours) each layer is asked for all of them, in their order of precedence, before
- * the next layer is.
+ * <p>Some settings have several names (milliseconds, minutes, hours). All names are looked up in one layer, in their order of
+ * precedence, before the next layer.
  *
  * @param broker the keys a node knows
  * @param dynamic set on this node at run time

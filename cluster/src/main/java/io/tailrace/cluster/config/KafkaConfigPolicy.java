@@ -19,12 +19,12 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Judges a change of configuration as Kafka's controller does, in its codes and close to its words: an unknown key, a value that does not
- * parse or is out of range, values that contradict each other, a key that takes a restart.
+ * Validates a change of configuration with the error codes of Kafka's controller and similar messages. It rejects unknown keys,
+ * invalid or contradictory values, and keys that need a restart.
  *
- * <p>An unknown broker key is stored and told, without its value, as in Kafka, where a plug-in may know it. Stricter than Kafka in one point: a
- * key that Kafka does not know and that sounds like protection is refused, lest somebody believe in it. Keys that do nothing here ({@link
- * KafkaKeys}) are checked as in Kafka.
+ * <p>An unknown broker key is stored and described without its value, as in Kafka, where a plug-in may use it. Unlike Kafka, it
+ * rejects an unknown key that looks like a security setting, so that an operator does not rely on it. Keys without effect here
+ * ({@link KafkaKeys}) are checked as in Kafka.
  */
 public final class KafkaConfigPolicy implements ConfigPolicy {
 

@@ -26,10 +26,10 @@ import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * Everything that may be configured on a topic, in Kafka's names and with Kafka's meaning.
+ * All settings of a topic, with Kafka's names and meanings.
  *
- * <p>What the log acts on is the log's own table, {@link TopicSettings}. Added here are the broker keys that give each topic key its default,
- * from which {@link BrokerKeys} derives those broker keys, so that the two cannot come apart; and the few keys that concern other parts.
+ * <p>{@link TopicSettings} defines the keys that the log uses. This class adds a few keys for other parts, and names the broker
+ * key that supplies each default. {@link BrokerKeys} derives those broker keys from here, so the two always agree.
  *
  * <p><b>Where Tailrace differs from Kafka.</b> {@code flush.messages} defaults to 1, not to "never": a batch counts when it is on disk. A
  * topic or a broker opts out by setting a larger number. Tiered storage is not there: its keys are known, so that tools that copy

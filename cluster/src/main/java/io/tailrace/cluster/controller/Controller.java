@@ -34,23 +34,23 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The controller: decides what the cluster's metadata becomes, and keeps the image of it. One runs on every node; the one on the node that
- * leads the metadata log decides, the others follow the log.
+ * Decides all changes of the cluster's metadata, and keeps its image. Every node runs one. The one on the leader of the metadata
+ * log decides; the others apply the log.
  *
- * <p><b>Two images.</b> The <em>committed</em> image is what the log says, and all that anybody is shown. The <em>drafted</em> image is the
- * committed one with everything decided since. Each request is checked against the drafted image, so a second request for the same topic
- * meets the first, whether or not that is on disk yet. Images share their structure, so a draft costs what it changes.
+ * <p><b>Two images.</b> The <em>committed</em> image reflects the log, and is the only one that other components see. The
+ * <em>drafted</em> image adds all decisions since. Requests are checked against the drafted image, so a second request for a
+ * topic sees the first before that is on disk. Images share their structure, so a draft costs only its changes.
  *
- * <p><b>One entry at a time.</b> What is decided goes to the {@link Outbox}, in order. One entry is with the log at any time; when it is
- * committed, all that gathered meanwhile makes the next one: a group commit. So the log never holds a later decision without the earlier
- * one, which several entries under way could not promise, as a Raft library may reject one and take the next.
+ * <p><b>One entry at a time.</b> Decisions go to the {@link Outbox}, in order. Only one log entry is in flight. When it is
+ * committed, all waiting decisions form the next entry (group commit). With several entries in flight, a Raft library might
+ * reject one and accept the next, and the log would miss an earlier decision.
  *
- * <p><b>Answers wait.</b> A reply stands in the outbox behind everything decided before it, a refusal too: "exists already" may be said
- * only when it is so on disk. It leaves in the step that sees the last of these entries committed, after the image that holds them.
+ * <p><b>Replies wait.</b> A reply waits in the outbox behind all earlier decisions. So does an error: "already exists" must be
+ * true on disk. The reply leaves in the step that commits the last of these entries, after their image is published.
  *
- * <p><b>Leadership lost, append failed.</b> The outbox is emptied, each waiting request is told NOT_CONTROLLER (the change under way may yet
- * be committed, as with Kafka), and the draft goes back to the committed image. After a failed append nothing is decided before another
- * election, for only that settles whether the entry is in the log.
+ * <p><b>Lost leadership or a failed append</b> empties the outbox and resets the draft to the committed image. Each waiting
+ * request gets NOT_CONTROLLER; as in Kafka, its change may still be committed. After a failed append the controller waits for an
+ * election, which settles whether the entry is in the log.
  *
  * <pre>
  * state      | Submitted         | Committed                         | LeadershipChanged to us      | ... to another | AppendFailed
@@ -59,7 +59,7 @@ import org.apache.kafka.common.protocol.Errors;
  * failed     | NOT_CONTROLLER    | -                                 | -                            | -              | -
  * </pre>
  *
- * <p>Time is the host's and must be monotonic: only differences are looked at, for the sessions of nodes ({@link Sessions}).
+ * <p>The host supplies the time, which must be monotonic. Only differences matter, for the sessions of nodes ({@link Sessions}).
  */
 public final class Controller implements Machine<ControllerEvent, ControllerEffect> {
 

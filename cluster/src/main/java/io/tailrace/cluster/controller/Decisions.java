@@ -46,7 +46,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.config.TopicConfig;
 
-/** Sends each request to who decides it. */
+/** Routes each controller request to the class that decides it. */
 final class Decisions {
 
     private final TopicNames names = new TopicNames();

@@ -10,19 +10,20 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Who leads a partition, and who is trusted to, after a node came, went, or was asked to. Pure functions from one {@link PartitionImage} to the
- * next.
+ * Chooses the leader, ISR and ELR of a partition when a node starts or stops, or on request. These are pure functions from one
+ * {@link PartitionImage} to the next.
  *
- * <p><b>Who is trusted.</b> Members of the ISR, and those of the ELR (KIP-966): replicas that left the ISR when it was, or became, smaller than
- * {@code min.insync.replicas}. From then on nothing was committed without them, so they have all that was. Once the ISR is large enough again
- * the ELR is empty. A replica whose node was not shut down cleanly may have lost what it had, and is trusted no more.
+ * <p><b>Eligible replicas</b> are the in-sync replicas (ISR) and the eligible leader replicas (ELR, KIP-966). The latter left the
+ * ISR when it was, or became, smaller than {@code min.insync.replicas}. Nothing was committed after that, so they have all
+ * committed records. The ELR is emptied when the ISR is large enough again. After an unclean shutdown a replica may have lost
+ * records and is not eligible.
  *
- * <p><b>Who leads.</b> The leader stays while it may. Else the first in order of preference that is in the ISR and active; else the first
- * active one of the ELR, which then is the ISR; else, if unclean elections are allowed, any active replica; else nobody, and the partition
- * waits.
+ * <p><b>The leader</b> stays as long as it can. Otherwise the first active member of the ISR leads, in order of preference. Next
+ * comes the first active member of the ELR, which becomes the ISR; then any active replica, if unclean elections are allowed.
+ * Otherwise the partition has no leader.
  *
- * <p>A leader is always in the ISR, and the ISR is never empty: the last one who is trusted stays in it while away. If nobody is trusted any
- * more, because that last one crashed, it stays all the same: nobody else is known to have more.
+ * <p>A leader is always in the ISR, and the ISR is never empty: its last member stays in it while offline. That member stays even
+ * after a crash, because no other replica is known to have more.
  */
 final class Leadership {
 

@@ -11,11 +11,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * When the controller last heard of each node. Not in the log: a new controller begins by giving everybody a whole
- * session, but for those that were suspected lately.
+ * The time of each node's last heartbeat. It is not in the log: a new controller gives every node a full session, except those
+ * that were recently suspected.
  *
- * <p>A node is silent when it has not been heard of for a session. If membership lost sight of it, the time left is cut short; any heartbeat
- * makes up for that. It ends at once if the node's machine says that the process has ended. After a pause of the controller itself (a collector, a suspended machine) nobody is judged by it: heartbeats may wait unread.
+ * <p>A node is silent after one session without a heartbeat. The session is shortened if the membership loses the node, and any
+ * heartbeat restores it. It ends at once if the node's machine reports that the process has ended. A pause of the controller
+ * (garbage collection, a suspended machine) does not count, because heartbeats may wait unread.
  */
 public final class Sessions {
 

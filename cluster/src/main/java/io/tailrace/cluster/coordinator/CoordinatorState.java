@@ -2,12 +2,12 @@
 package io.tailrace.cluster.coordinator;
 
 /**
- * What a coordinator is, apart from the log it lives on: the part that {@link PartitionCoordinator} runs for each partition.
+ * The state and logic of a coordinator, without its log. {@link PartitionCoordinator} runs one for each partition.
  *
- * <p><b>Two kinds of state.</b> <i>Replicated</i> state changes in {@link #apply} alone, live and on replay alike, and lives in
- * {@link JournaledMap}s and {@link JournaledCell}s so that a refused write can be taken back. <i>Soft</i> state (which requests wait in a rebalance,
- * when a session ends) may change in any call; it is lost with the partition's leadership, and it must be possible to build it anew from the
- * replicated state in {@link #onLoaded}.
+ * <p><b>Two kinds of state.</b> <i>Replicated</i> state changes only in {@link #apply}, both live and on replay. It is kept in
+ * {@link JournaledMap}s and {@link JournaledCell}s, so that a rejected write can be undone. <i>Soft</i> state, such as waiting
+ * requests and session deadlines, may change in any call. It is lost with the partition's leadership, and {@link #onLoaded} must
+ * rebuild it from the replicated state.
  *
  * <p>A state does no I/O, reads no clock and draws no randomness; what it needs of those comes in requests and {@link Turn#nowMs()}.
  *

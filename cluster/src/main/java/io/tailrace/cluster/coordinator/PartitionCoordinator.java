@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * One partition of a coordinator topic as a replicated state machine.
  *
- * <p><b>How a request becomes truth.</b> A request makes records. Each is applied to the state as it is made, so that the next request
- * decides on top of it, and queued for the log. One append is under way at a time; what is decided meanwhile goes out together with the
- * next one, which is group commit without a timer. An answer waits until everything that was queued before it is below the high
- * watermark, so that no response, not even to a read, has state that could be undone.
+ * <p><b>Writes.</b> A request produces records. Each is applied to the state at once, so the next request sees it, and is queued
+ * for the log. One append is in flight at a time; later records go out together in the next (group commit without a timer). A
+ * response waits until all earlier records are below the high watermark. So no response, not even to a read, shows state that
+ * could be undone.
  *
- * <p><b>When the log refuses.</b> If the error proves that nothing was written, the {@link UndoJournal} takes the batch and all that was built
- * on it back, and the waiting requests get the error. If nothing is known (a timeout, a lost leader), the state is thrown away and read anew
- * from the log, the only authority. Kafka keeps versioned collections for every offset in flight instead; with one append in flight an undo
- * journal of that append is enough, and it costs nothing to read. Waiting for the log before applying, the third choice, would let a group
- * make one step for each round trip.
+ * <p><b>Failed writes.</b> If the error proves that nothing was written, the {@link UndoJournal} undoes the batch and all later
+ * ones, and the waiting requests get the error. If the outcome is unknown (a timeout, a lost leader), the state is discarded and
+ * reloaded from the log. Kafka keeps versioned collections for every offset in flight instead. With one append in flight an undo
+ * journal is enough, and costs reads nothing. Applying records only after the write would limit a group to one step per round
+ * trip.
  *
  * <pre>
  *   state     entered by                         requests are answered
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   Broken    LoadFailed; loads again by timer   COORDINATOR_LOAD_IN_PROGRESS
  * </pre>
  *
- * <p><b>Bounds.</b> Queued bytes and open requests are limited; beyond them, requests get COORDINATOR_LOAD_IN_PROGRESS, on which every
- * client backs off and asks here again.
+ * <p><b>Limits.</b> Queued bytes and open requests are limited. Further requests get COORDINATOR_LOAD_IN_PROGRESS, which every
+ * client retries here after a pause.
  *
  * @param <Q> requests
  * @param <A> answers

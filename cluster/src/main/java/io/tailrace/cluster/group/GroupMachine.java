@@ -19,11 +19,11 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /**
- * The groups and offsets of one {@code __consumer_offsets} partition.
+ * The groups and committed offsets of one {@code __consumer_offsets} partition.
  *
- * <p>It decides little itself: offsets, listing and deletion, which are alike for all groups. What makes a kind of group is in its {@link
- * GroupKind}. The classic kind is always there, since a group that only stores offsets is a classic group without members; others are added
- * where the broker is put together:
+ * <p>It handles what all groups have in common: offsets, listing and deletion. Each group protocol is a {@link GroupKind}. The
+ * classic kind is always present, since a group that only stores offsets is a classic group without members. The broker adds the
+ * others when it starts:
  *
  * <pre>
  *   request, record, timer or follow-up

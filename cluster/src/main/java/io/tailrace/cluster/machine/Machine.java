@@ -4,13 +4,14 @@ package io.tailrace.cluster.machine;
 import java.util.List;
 
 /**
- * A state machine: what decides, apart from what does.
+ * A pure state machine: it turns events into effects, which its host performs.
  *
- * <p>A machine does no I/O, reads no clock, draws no randomness, logs nothing, starts no thread and keeps no callback. Completions and
- * failures of the I/O it asked for come back to it as events. A host on one Vert.x context feeds it events and carries out its effects.
+ * <p>A machine does no I/O, reads no clock, draws no randomness, logs nothing, starts no thread and keeps no callback. The
+ * outcome of requested I/O comes back as an event. A host on one Vert.x context feeds it events and performs its effects.
  *
- * <p><b>Ordering law.</b> The host carries out the effects of a step in list order, and finishes them before the next step. An effect that
- * promises durability to somebody is returned only by the step that learned of the durability, never by the step that asked for it.
+ * <p><b>Ordering law.</b> The host performs the effects of a step in list order, and finishes them before the next step. An
+ * effect that promises durability comes only from the step that learns of the completed sync, never from the step that requests
+ * it.
  *
  * <p><b>Threading.</b> Owned by one thread (or one simulated one); not safe for use by two.
  *

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The whole of the cluster's metadata at one point of the metadata log. Immutable: a change makes a new image.
+ * All metadata of the cluster at one position of the metadata log. Immutable: a change makes a new image.
  *
  * <p>Made by the image builder, whose maps share what did not change with the image before; start from {@link #empty}.
  *

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the controller must know of configuration keys and does not: names, types, ranges, defaults. Pure and deterministic; called on the
+ * Supplies the controller with the names, types, ranges and defaults of configuration keys. Pure and deterministic; called on the
  * controller's thread.
  */
 public interface ConfigPolicy {

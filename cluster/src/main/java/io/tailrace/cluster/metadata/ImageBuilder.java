@@ -30,7 +30,8 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The next image: the last one, with records applied. Applying decides nothing and is the same on every node, live and in replay.
+ * Builds the next image by applying records to the last one. Applying decides nothing and is the same on every node, live and in
+ * replay.
  *
  * <p><b>Cost.</b> The maps are {@link PersistentMap}s, and the partitions of a topic a {@link PartitionList}, so that a batch costs what it
  * changes and not what there is.

@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The log that says what the cluster's metadata is: entries in one order, the same on every node, kept through crashes of any minority.
+ * The replicated log of the cluster's metadata. Its entries have the same order on every node, and survive crashes of any
+ * minority.
  *
  * <p>Started once and closed once. {@link #append}, {@link #resign} and {@link #close} may be called from any thread.
  */

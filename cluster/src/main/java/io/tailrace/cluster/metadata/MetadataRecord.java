@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * One fact of the metadata log. Facts are applied in log order to a {@link ClusterImage} and to nothing else; what a fact says was decided
- * by the controller before it was written, so that applying decides nothing and draws nothing at random.
+ * One record of the metadata log. Records are applied in log order, and only to a {@link ClusterImage}. The controller decided
+ * their content before, so applying them decides nothing and draws no randomness.
  *
  * <p>The bytes are the record codec's. Kinds to come (delegation tokens) get new
  * type codes; a kind that an older program does not know stops it.

@@ -12,33 +12,36 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition, seen by the node that leads it: who may append, when a batch counts, how far readers may see, who is in sync.
+ * One partition on the node that leads it. Decides which appends are accepted, when a batch counts, how far consumers may read,
+ * and which replicas are in sync.
  *
- * <p><b>Intuition.</b> A leader promises two things. To the producer: what I acknowledged is not lost while as many replicas as you asked for
- * survive. To the reader: what I showed you will not disappear. Both hang on one number, the high watermark: every record below it is on the
- * disk of every in-sync replica.
+ * <p><b>Two promises.</b> An acknowledged record is not lost while the requested number of replicas survives. A record that a
+ * reader has seen does not disappear. Both rest on the high watermark: every record below it is on the disk of every in-sync
+ * replica.
  *
- * <p><b>When a batch counts.</b> acks=0: at once, nobody is told. acks=1: when it is durable here. acks=all: when the high watermark has
- * passed it. Durable is what the log calls so: synced, unless the topic opted out ({@code flush.messages}).
+ * <p><b>When a batch counts.</b> With acks=0 at once, without a response. With acks=1 when it is durable here. With acks=all when
+ * the high watermark has passed it. Durable means synced, unless the topic opted out ({@code flush.messages}).
  *
- * <p><b>The high watermark</b> is the least durable end among the in-sync replicas, those proposed included ({@link InSyncReplicas}). It also
- * waits for a follower that is caught up and about to join, or a fast producer would keep it out for ever. Below {@code min.insync.replicas} it
- * stands still (KIP-966). It never falls while this node leads. A new leader's may lag behind what its predecessor told: until it has reached
- * the epoch's start, {@link #knowsHighWatermark} says so, and nobody is told where the log ends.
+ * <p><b>The high watermark</b> is the lowest durable end among the in-sync replicas, including proposed ones
+ * ({@link InSyncReplicas}). It also waits for a caught-up follower that is about to join, which a fast producer would otherwise
+ * keep out for ever. Below {@code min.insync.replicas} it stands still (KIP-966). It never falls while this node leads. A new
+ * leader's high watermark may lag behind its predecessor's. Until it reaches the start of the epoch, {@link #knowsHighWatermark}
+ * is false and clients cannot look up the end of the log.
  *
  * <p><b>min.insync.replicas</b> is asked twice for acks=all: before the append (NOT_ENOUGH_REPLICAS, nothing is written) and when the
  * in-sync replicas shrink below it while a ticket waits (NOT_ENOUGH_REPLICAS_AFTER_APPEND, the batch stays in the log).
  *
- * <p><b>Who is in sync.</b> A follower that was not caught up for {@code replica.lag.time.max.ms} is proposed out. One that has fetched in this
- * epoch, from its current start, at or above the high watermark and the epoch's start is proposed in (KAFKA-7128, KAFKA-15221). Proposals go
- * to the controller one at a time, and count only when they come back in an image.
+ * <p><b>In-sync replicas.</b> The leader proposes to remove a follower that was not caught up for
+ * {@code replica.lag.time.max.ms}. It proposes to add one that has fetched in this epoch, since its last start, at or above both
+ * the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at a time, and count
+ * only when they come back in an image.
  *
- * <p><b>Positions that are kept.</b> A follower in a session does not repeat a position at which there is nothing to say: it is in sync, it has all that
- * the leader has, all of it is committed, and it knows that. Whatever changes after that brings {@link LeaderEffect.Answer}, so that it is told, and
- * asks again. Everybody else is answered, and repeats its position, with each fetch.
+ * <p><b>Kept positions.</b> A follower in a fetch session does not repeat its position while it is in sync, has the whole log,
+ * and knows that all of it is committed. Any later change causes {@link LeaderEffect.Answer}, so the follower gets a response and
+ * fetches again. All other followers repeat their position and get a response with each fetch.
  *
- * <p><b>Epochs.</b> A request that names a leader epoch is refused unless it is the current one: a lower one is FENCED_LEADER_EPOCH, the
- * asker is behind; a higher one UNKNOWN_LEADER_EPOCH, this node is (KIP-320).
+ * <p><b>Epochs.</b> A request that names a leader epoch must name the current one (KIP-320). A lower one gets
+ * FENCED_LEADER_EPOCH: the sender is behind. A higher one gets UNKNOWN_LEADER_EPOCH: this node is behind.
  *
  * <table>
  * <caption>States</caption>

@@ -11,7 +11,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition as a share group reads it: each record is handed to one member at a time, until one has accepted it or it is given up.
+ * One partition as a share group reads it. Each record goes to one member at a time, until a member accepts it or the group gives
+ * it up.
  *
  * <pre>
  *   AVAILABLE --acquire--> ACQUIRED --accept--------------------> ACKNOWLEDGED
@@ -19,15 +20,17 @@ import org.jspecify.annotations.Nullable;
  *       `--release, time out--'        `--> ARCHIVING --written to the dead letters--^
  * </pre>
  *
- * <p>What lies between the start offset and the end offset is known record by record, in ranges; what lies behind the end is available. The
- * start offset follows the oldest record that is not done with. Only records that are acquired count against the limit of locks: one that is
- * held for long holds up nobody behind it.
+ * <p>Records between the start offset and the end offset are tracked in ranges; records after the end are available. The start
+ * offset follows the oldest unfinished record. Only acquired records count against the limit of locks, so a record that is held
+ * for long blocks no later ones.
  *
- * <p>What comes back may have to wait for a while. In a group that reads in order of the keys it also waits for earlier records of its key.
- * While very many separate ranges wait, no new records are handed out, so that the saved state has a bounded size.
+ * <p>A released record may have to wait before its next delivery. In a group that keeps the order of keys, it also waits for
+ * earlier records of its key. While very many separate ranges wait, no new records are delivered, which limits the size of the
+ * saved state.
  *
- * <p><b>Durability.</b> Whoever acknowledges may be told so once a {@link #save} made after the call has been written. Nothing here is taken back if
- * a write fails: what was accepted stays accepted as long as this object lives, and what was not written comes again after it.
+ * <p><b>Durability.</b> An acknowledgement may be confirmed once a later {@link #save} has been written. A failed write undoes
+ * nothing: accepted records stay accepted while this object lives. After a reload, records with an unwritten state are delivered
+ * again.
  */
 public final class SharePartition {
 

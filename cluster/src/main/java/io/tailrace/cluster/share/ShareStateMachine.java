@@ -17,10 +17,11 @@ import org.apache.kafka.coordinator.share.generated.ShareUpdateKey;
 import org.apache.kafka.coordinator.share.generated.ShareUpdateValue;
 
 /**
- * What share groups have done, on one partition of {@code __share_group_state}.
+ * The saved progress of share groups, on one partition of {@code __share_group_state}.
  *
- * <p>Two epochs tell who may write. The state epoch rises when a group begins anew in a partition, by its first member or an administrator; the
- * leader epoch is that of the partition that is read. Whoever comes with an older one is told so, and asks what is true now.
+ * <p>Two epochs fence writers. The state epoch rises when a group's first member or an administrator initializes its state in a
+ * partition. The leader epoch is that of the partition that the group reads. A writer with an older epoch gets an error and reads
+ * the current state.
  */
 public final class ShareStateMachine implements CoordinatorState<ShareStateRequest, ShareStateAnswer, Void> {
 

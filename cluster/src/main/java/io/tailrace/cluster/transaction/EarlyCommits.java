@@ -7,13 +7,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Commits that have overtaken the records of their transaction.
+ * Detects commits that arrive before the records of their transaction.
  *
- * <p>The Java producer (4.0 to 4.4 at least) looks whether it has unsent records, and then for the next request. If the application writes and commits between
- * the two, the commit goes out first. INVALID_TXN_STATE would be the end of that producer. With CONCURRENT_TRANSACTIONS it asks again, and only when its records
- * are written. Whoever has still written nothing then means it, and hears the truth.
+ * <p>The Java producer (4.0 to 4.4 at least) first checks for unsent records, and then picks its next request. If the application
+ * writes and commits in between, the commit is sent first. INVALID_TXN_STATE would be fatal for that producer. After
+ * CONCURRENT_TRANSACTIONS it retries, and only when its records are written. If the transaction is still empty at the retry, the
+ * producer gets INVALID_TXN_STATE.
  *
- * <p>Soft state: another coordinator says it once more.
+ * <p>This is soft state: a new coordinator asks for one more retry.
  */
 final class EarlyCommits {
 

@@ -6,15 +6,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells late requests apart from timely ones, where transactions of a producer share its epoch.
+ * Detects delayed requests of an earlier transaction, where all transactions of a producer share one epoch.
  *
- * <p>A client that hears nothing gives up its connection and sends its EndTxn once more by another one. The first may still arrive, long after, when the
- * producer is in its next transaction; and would end that. Nothing in the request shows it. But a client sends a request only when it has the response to
- * the one before. So a request is of the transaction that is open now if a response has gone out by its connection since that transaction began. Otherwise
- * it is answered with CONCURRENT_TRANSACTIONS. A client that is there asks again by the same connection, and is heard; one that has given up the
- * connection never reads it.
+ * <p>A client that gets no response closes its connection and repeats its EndTxn on another one. The first request may still
+ * arrive much later and would end the producer's next transaction. Nothing in the request shows that. But a client sends a
+ * request only after the response to the previous one. So a request belongs to the open transaction if its connection has had a
+ * response since that transaction began. Any other request gets CONCURRENT_TRANSACTIONS. A live client retries on the same
+ * connection and succeeds; on an abandoned connection there is no retry.
  *
- * <p>Soft state: after a change of coordinator each connection has to show once more that somebody is there.
+ * <p>This is soft state: after a change of coordinator, each connection must prove again that it is in use.
  */
 final class StaleRequestFilter {
 

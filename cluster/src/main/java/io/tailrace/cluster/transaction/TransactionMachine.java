@@ -31,16 +31,17 @@ import org.apache.kafka.coordinator.transaction.generated.TransactionLogValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of one {@code __transaction_state} partition, in both of Kafka's protocols: a producer has one epoch for all its transactions (KIP-98),
- * or one for each (KIP-890). Each request shows which it is of ({@link TransactionRequest.Protocol}), so a producer may change at any transaction.
+ * The transactions of one {@code __transaction_state} partition, in both of Kafka's protocols. A producer has either one epoch
+ * for all its transactions (KIP-98) or one for each (KIP-890). Each request names its protocol
+ * ({@link TransactionRequest.Protocol}), so a producer may switch between transactions.
  *
- * <p><b>How one ends.</b> The record that says so is the decision; the producer is answered when that is durable. Then somebody outside takes the
- * transaction in hand ({@link TransactionRequest.TakeEnding}), writes a marker to each of its partitions, for as long as it takes, and reports back. Until
- * then the id is busy: CONCURRENT_TRANSACTIONS, on which clients ask again.
+ * <p><b>Ending a transaction.</b> A record in the log decides commit or abort, and the producer gets its response when that is
+ * durable. Then the host takes the transaction ({@link TransactionRequest.TakeEnding}), writes a marker to each of its partitions
+ * until all succeed, and reports back. Until then requests for the id get CONCURRENT_TRANSACTIONS, which clients retry.
  *
- * <p><b>Who is shut out.</b> Each producer that begins under an id has an epoch above all before. If one of them has a transaction open, that is aborted with
- * an epoch between the two, so that not even the partitions take anything of it any more. A transaction that takes longer than its producer said it would
- * is ended the same way.
+ * <p><b>Fencing.</b> Each new producer of an id gets an epoch above all earlier ones. An open transaction of an earlier producer
+ * is aborted with an epoch between the two, so the partitions reject that producer as well. A transaction that exceeds its
+ * timeout is aborted in the same way.
  */
 public final class TransactionMachine
         implements CoordinatorState<TransactionRequest, TransactionAnswer, TransactionMachine.Decided> {

@@ -17,15 +17,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Turns the bytes of an append into bytes that may be written, or says why not.
  *
- * <p><b>What is led here</b> (client, coordinator): each batch is checked (framing, magic, CRC-32C, count, size, who may send
- * control batches), then gets offsets, leader epoch and, where the topic says so, the log append time, all in the bytes at
- * hand. On this path no record is looked at and nothing is copied: one object is allocated for an append, and the CRC is read
- * once over the bytes.
+ * <p><b>On the leader</b> (client, coordinator) each batch is checked: framing, magic, CRC-32C, count, size, and the origin of
+ * control batches. It then gets offsets, leader epoch and, if the topic says so, the log append time, all in place. This path
+ * reads no record and copies nothing: an append allocates one object and computes the CRC once.
  *
- * <p>What producers send was read on its way here ({@link RecordReader}), on another thread: the {@link RecordFacts} tell whether it keeps to the rules of the
- * topic. Only if it does not are its records gone through again ({@link RecordScan}), to tell the client which are at fault; and where nobody has looked, if
- * the topic demands it: it is compacted and so needs keys, limits how old timestamps may be, or the batch's greatest timestamp is itself out of range.
- * They are only rewritten ({@link Recompression}) when the topic wants another codec than the producer's.
+ * <p>Another thread has already read a producer's records ({@link RecordReader}), and the {@link RecordFacts} show whether they
+ * meet the topic's rules. If not, {@link RecordScan} reads them again to name the invalid ones. It also scans unread records if
+ * the topic needs keys for compaction or limits the age of timestamps, or if the batch's greatest timestamp is out of range.
+ * Records are rewritten ({@link Recompression}) only when the topic wants another codec than the producer's.
  *
  * <p><b>What is replicated</b> keeps its offsets, epochs and times. It is checked for integrity and order; gaps are fine, they
  * are what compaction leaves; a torn batch at the end is cut off, as fetches are cut by size.

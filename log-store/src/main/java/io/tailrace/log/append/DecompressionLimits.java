@@ -4,12 +4,12 @@ package io.tailrace.log.append;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 
 /**
- * How far a compressed batch may swell where the shard's thread, which is everybody's, has to look inside: a few kilobytes can decompress to gigabytes.
+ * Limits on decompressing a batch on the shard's thread, which all producers share. A few kilobytes can decompress to gigabytes.
  *
  * <p>There is no limit to the ratio: sparse bitmaps and empty tables are nearly nothing when compressed, and data like any other.
  *
  * @param maxBytes of all records of a batch together
- * @param maxHeldBytes of what has to be in memory as a whole: a record that is written anew, a block that its codec unpacks at once
+ * @param maxHeldBytes of what has to be in memory as a whole: a record that is rewritten, a block that its codec unpacks at once
  */
 public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
 

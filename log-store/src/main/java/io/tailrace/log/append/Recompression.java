@@ -13,7 +13,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
-/** Writes a batch anew with the codec its topic asks for, checking its records on the way. */
+/** Rewrites a batch with the codec of its topic, and checks its records on the way. */
 final class Recompression {
 
     private Recompression() {}

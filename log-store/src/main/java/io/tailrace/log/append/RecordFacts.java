@@ -5,7 +5,7 @@ import io.tailrace.log.LogConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link RecordReader} has found in a batch that can be read, so that nobody has to look again.
+ * What {@link RecordReader} has found in a readable batch, so that the log need not read it again.
  *
  * @param allHaveKeys whether no record lacks a key
  * @param consecutive whether the offsets rise one by one

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Goes through the records of one untrusted batch within {@link DecompressionLimits}. */
 final class RecordWalk {
 
-    /** Who is shown the records. */
+    /** Receives the records. */
     @FunctionalInterface
     interface Visitor {
         void accept(MutableRecordBatch batch, Record record);

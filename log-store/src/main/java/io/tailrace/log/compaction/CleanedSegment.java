@@ -62,7 +62,7 @@ final class CleanedSegment {
     }
 
     private void index(long position) {
-        // A header that outlived its records has the time of the pass, and nobody looks for that.
+        // A header that outlived its records has the time of the pass, which searches must not find.
         if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) {
             maxTimestampMs = batch.maxTimestamp();
             maxTimestampOffset = batch.lastOffset();

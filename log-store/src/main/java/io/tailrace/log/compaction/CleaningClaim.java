@@ -4,9 +4,9 @@ package io.tailrace.log.compaction;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A pass's hold on the log it works on. It keeps nobody from anything: it says whether the picture the pass works from can still
- * be believed. The log voids it when it is cut, deleted, opened anew, or claimed again; the worker looks at it between steps, and the log
- * takes nothing from a pass whose claim is void. Retention goes on meanwhile: it takes whole segments, which the log notices by itself.
+ * A compaction pass's claim on its log. It locks nothing; it only shows whether the pass's view of the log is still valid. The
+ * log voids it when it is truncated, deleted, reopened or claimed again. The worker checks it between steps, and the log accepts
+ * no result under a void claim. Retention continues meanwhile: it removes whole segments, which the log notices by itself.
  *
  * <p>Safe from any thread.
  */

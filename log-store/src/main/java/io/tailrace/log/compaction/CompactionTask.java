@@ -6,7 +6,7 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over one log, in steps of bounded work, so that its worker can pace it, serve others and be told to stop.
+ * One pass over one log, in steps of bounded work, so that its worker can pace it, serve other logs and stop it.
  *
  * <p>The pass has two halves. {@link NewestSearch} reads the dirty part and finds out where each key was written last. {@link SegmentRewriting} then
  * reads all segments up to there and writes what is still needed into {@code .cleaned} files. The log changes only when the shard

@@ -16,7 +16,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  *   <li>A record stays if it is the newest of its key, or lies above what was looked at.
  *   <li>A tombstone stays, too, until its batch's delete horizon has passed. The horizon is set by the first pass that finds
  *       nothing else to remove it for (KIP-534), so it never moves.
- *   <li>Data of an aborted transaction goes; markers as {@link TransactionTrail} tells, after their horizon.
+ *   <li>Data of an aborted transaction goes; markers go when {@link TransactionTrail} allows it, after their horizon.
  *   <li>The last batch of each producer stays as a header without records, and so does the last batch of each cleaned
  *       segment: so that the segment ends where the next one begins, as recovery expects of a segment that is not torn.
  * </ul>

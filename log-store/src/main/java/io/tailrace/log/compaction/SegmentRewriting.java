@@ -16,8 +16,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Second half of a pass: writes all segments that were looked at anew, without what is not needed any more. Small
- * neighbours become one, as long as the records and the span of offsets fit a segment (KAFKA-6264).
+ * The second half of a pass: rewrites the scanned segments without their obsolete records. Small neighbours are merged, as long
+ * as the records and the span of offsets fit a segment (KAFKA-6264).
  */
 final class SegmentRewriting {
 

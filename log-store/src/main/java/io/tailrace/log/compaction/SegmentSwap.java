@@ -41,7 +41,7 @@ public final class SegmentSwap {
         return name.endsWith(SegmentFiles.CLEANED) || name.endsWith(SegmentFiles.SWAP);
     }
 
-    /** Whether the cleaned segment is there: not so if the log was opened anew meanwhile, which removes it. */
+    /** Whether the cleaned segment exists. Reopening the log removes it. */
     public static boolean isReady(Disk disk, Path directory, Replacement replacement) {
         return disk.exists(directory.resolve(
                 SegmentFiles.name(replacement.baseOffset(), SegmentFiles.LOG + SegmentFiles.CLEANED)));

@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Reads one sealed segment in chunks of whole batches, through a descriptor of its own: the shard may delete or replace the
- * file meanwhile. Every batch's CRC is checked, as what is written anew gets a new one, which would bless any damage.
+ * Reads one sealed segment in chunks of whole batches. It has its own descriptor, because the shard may delete or replace the
+ * file meanwhile. It checks every CRC, because a rewritten batch gets a new one that would hide any damage.
  */
 final class SourceReader implements AutoCloseable {
 

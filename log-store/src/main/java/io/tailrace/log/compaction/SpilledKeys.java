@@ -195,7 +195,7 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
         return number >= numbers || (bits.get((int) (number / Long.SIZE)) & (1L << number)) == 0;
     }
 
-    /** Removes the file. What {@link #isNewest} tells stays. */
+    /** Removes the file. {@link #isNewest} still works afterwards. */
     @Override
     public void close() {
         file.close();

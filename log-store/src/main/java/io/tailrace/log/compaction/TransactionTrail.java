@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the transactions of a log from batch to batch, in order and from its start, and tells which batches can go.
+ * Follows the transactions of a log from its start, batch by batch, and decides which batches can be removed.
  *
- * <p>Data of an aborted transaction can go at once: nobody may read it. A marker can go when no batch of its transaction is
- * left in the log, not before: without an abort marker, left-over data would look committed; without a commit marker, a
- * reader that began in the middle would wait for it. Even then it waits for its delete horizon, as a tombstone does, so that
- * a consumer that is behind gets to see it (KAFKA-4529, KIP-534).
+ * <p>Data of an aborted transaction can go at once, as no consumer may read it. A marker can go only when no batch of its
+ * transaction is left. Without an abort marker, left-over data would look committed; without a commit marker, a reader that began
+ * in the middle would wait for it. Even then it waits for its delete horizon, like a tombstone, so that a lagging consumer sees
+ * it (KAFKA-4529, KIP-534).
  *
  * <p>The abort entries whose markers stay are what the cleaned segment's transaction index has to hold.
  */
@@ -43,7 +43,7 @@ final class TransactionTrail {
 
     /**
      * @param aborted those of the whole range that is followed
-     * @param kept told of each aborted transaction that still has data or had some removed just now
+     * @param kept receives each aborted transaction that still has data or had some removed just now
      */
     TransactionTrail(List<AbortedTransaction> aborted, Consumer<AbortedTransaction> kept) {
         var sorted = new ArrayList<>(aborted);

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What the log asks of a file system. Every method may throw {@link StorageException}, and no other exception for a fault of
- * the device; the caller decides what a fault means, and never tries the same write or sync again.
+ * The file system as the log uses it. Every method reports a device failure as {@link StorageException}. The caller decides what
+ * the failure means, and never retries the same write or sync.
  *
  * <p>Durability: nothing is durable before a sync. A file's bytes and length are durable after {@link DiskFile#sync}; its name
  * (creation, rename, deletion) is durable after {@link #syncDirectory} of the directory that holds it.
@@ -47,7 +47,7 @@ public interface Disk {
         return 4 << 20;
     }
 
-    /** Whether someone would miss a part of the file: a reader in this process, or a backup by hard link. True where the system does not tell. */
+    /** Whether a reader in this process or a backup's hard link still uses the file. True if the system cannot say. */
     default boolean isShared(Path file) {
         return true;
     }

@@ -8,12 +8,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Deletes files so that others can sync theirs meanwhile.
+ * Deletes large files in pieces, so that syncs of other files do not wait for long.
  *
- * <p>The trouble: a device frees a gigabyte in about 400 ms, and a sync that comes in between waits for all of it. So a large file is cut shorter and shorter, with a pause after
- * each piece that is as long as the piece took.
+ * <p>A device needs about 400 ms to free a gigabyte, and a sync in that time waits for all of it. So a large file is truncated
+ * step by step. Each step is followed by a pause of the same length.
  *
- * <p>Cutting is seen by whoever still reads the file, deleting is not. So what is {@linkplain Disk#isShared shared} is deleted whole.
+ * <p>Truncating would affect readers of the file, but deleting does not. So a {@linkplain Disk#isShared shared} file is deleted
+ * whole.
  */
 public final class PiecewiseDeletion {
 
@@ -27,7 +28,7 @@ public final class PiecewiseDeletion {
     }
 
     /**
-     * Deletes files and empty directories that nobody opens any more, in this order. Blocking; any thread.
+     * Deletes files and empty directories that will not be opened again, in this order. Blocking; any thread.
      *
      * @param goesOn asked before each piece; false leaves the rest, of which one file may be cut
      */
@@ -45,7 +46,7 @@ public final class PiecewiseDeletion {
         return disk.exists(path) && !disk.isDirectory(path) && disk.size(path) > disk.pieceBytes();
     }
 
-    /** Returns where what is left of it is: under a name that nobody knows, so that whoever has it open had it before. */
+    /** Returns the path of the remaining file. It has an unknown name, so no new reader can open it. */
     private Path cut(Path path, BooleanSupplier goesOn) {
         Path aside = path.resolveSibling(path.getFileName() + "." + System.nanoTime() + LEFT_TO_THE_NEXT_START);
         disk.rename(path, aside);

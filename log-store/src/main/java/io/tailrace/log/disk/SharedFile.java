@@ -5,9 +5,9 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * An open file with a count of who uses it; closed by the last {@link #release}. The shard's cache of open files holds one
- * reference, every {@code FileSlice} of a read another, every sync ticket another: so the cache may drop a file, and the log
- * may delete it, while a socket still sends from it.
+ * An open file with a reference count; the last {@link #release} closes it. The shard's cache of open files, each
+ * {@code FileSlice} of a read and each sync ticket hold one reference. So the cache may drop a file, and the log may delete it,
+ * while a socket still sends from it.
  *
  * <p>{@link #retain} and {@link #release} may be called from any thread.
  */

@@ -4,9 +4,9 @@ package io.tailrace.log.disk;
 import java.nio.ByteBuffer;
 
 /**
- * A file that is written in one go and may become large. It is synced as it grows: a device takes seconds for a gigabyte that comes at once, and a sync of
- * another file, which a producer waits for, would wait with it. That goes for a file that need not last, too: the kernel writes it back after half a minute.
- * One thread.
+ * A large file that is written in one go and synced as it grows. A device takes seconds for a gigabyte that arrives at once, and
+ * a producer's sync would wait for it. Temporary files need this too, because the kernel writes them back after half a minute.
+ * One thread uses it.
  */
 public final class SteadyFile implements AutoCloseable {
 

@@ -18,9 +18,9 @@ import java.util.List;
  * <p>Invariant: epochs and start offsets both rise strictly from entry to entry. An entry that would break this proves the
  * later ones wrong (their records were truncated), so {@link #assign} removes them.
  *
- * <p>Lessons kept here: an epoch is assigned when its leader is elected, without waiting for its first record
- * (KAFKA-7415); epoch 0 is an epoch (KAFKA-10432); the history is cleaned even when truncation moved no byte of the log
- * (KAFKA-10706). Whoever calls a mutator that answers true has to write {@link #checkpoint} durably before acting on it.
+ * <p>Rules from Kafka's bugs: an epoch is assigned when its leader is elected, before its first record (KAFKA-7415). Epoch 0 is
+ * an epoch (KAFKA-10432). The history is cleaned even when truncation removed no byte (KAFKA-10706). If a mutator returns true,
+ * the caller must write {@link #checkpoint} durably before acting on it.
  *
  * <p>The checkpoint is a text file, line for line that of Kafka's {@code leader-epoch-checkpoint}:
  *
@@ -165,7 +165,7 @@ public final class LeaderEpochs {
         return true;
     }
 
-    /** Forgets everything, as when the log starts anew at another offset. */
+    /** Forgets everything, as when the log restarts at another offset. */
     public boolean clear() {
         boolean changed = !isEmpty();
         keep(0, 0);

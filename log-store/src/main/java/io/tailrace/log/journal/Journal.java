@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * everything that did. A log that is cut first syncs its segments and then notes the sequence up to which entries no longer
  * concern it.
  *
- * @param <L> who is told apart as a log
+ * @param <L> the type that identifies a log
  */
 public final class Journal<L> {
 
@@ -177,8 +177,9 @@ public final class Journal<L> {
     }
 
     /**
-     * Whether the files have to be made, because somebody had something for them, and nobody is at it; asking means that one will be.
-     * A node that is started and not written to writes no zeros; one that recovers from a crash soon has the files it recovers from.
+     * Whether the caller must create the files now: an append needed them, and no other caller has claimed the work. So a node
+     * that gets no writes fills no files with zeros. A node that recovers from a crash soon reuses the files that it recovers
+     * from.
      */
     public boolean claimPreparation() {
         boolean claimed = policy.isOn() && isWanted && !preparing && heirs.isEmpty();

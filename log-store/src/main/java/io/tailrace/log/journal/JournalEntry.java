@@ -22,8 +22,8 @@ import org.apache.kafka.common.Uuid;
  *  52     -  the record batches, as in the segment
  * </pre>
  *
- * <p>Files are overwritten in place when all that they hold is synced in segments. What an earlier lap left behind the last
- * entry is told from a next one by its sequence.
+ * <p>Files are overwritten in place when all their content is synced in segments. The sequence distinguishes a new entry from the
+ * remains of an earlier lap.
  *
  * @param source reads the batches
  */

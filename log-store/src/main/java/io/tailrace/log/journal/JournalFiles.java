@@ -25,7 +25,7 @@ public final class JournalFiles {
     /** A file whose content is void. */
     private static final String SPARE = ".spare";
 
-    /** A spare that somebody has taken and not made a journal yet; worthless after a crash. */
+    /** A spare that was claimed but is not a journal yet; worthless after a crash. */
     private static final String CLAIMED = ".claimed";
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -116,7 +116,10 @@ public final class JournalFiles {
         }
     }
 
-    /** Nobody needs any more what the file holds. Durable once its directory is synced, which has to be before a log is cut. */
+    /**
+     * Marks the file's content as obsolete. That is durable once its directory is synced, which must happen before a log is
+     * truncated.
+     */
     public void setAside(Path file) {
         String name = String.valueOf(file.getFileName());
         String stem = name.endsWith(SUFFIX) ? name.substring(0, name.length() - SUFFIX.length()) : name;
@@ -139,7 +142,8 @@ public final class JournalFiles {
     }
 
     /**
-     * Makes a spare of just that size the file {@code target}, without entries. Any thread; whoever renames a spare first has it.
+     * Turns a spare of exactly that size into the empty file {@code target}. Safe from any thread: the first thread to rename a
+     * spare owns it.
      *
      * @return false if there is none
      */

@@ -7,7 +7,7 @@ import io.tailrace.log.txn.AbortedTransaction;
  * A transaction whose marker was appended. An aborted one goes into the transaction index before {@link
  * ProducerStates#complete} lets the stable offset move past it.
  *
- * @param producerId whose transaction it was
+ * @param producerId the producer of the transaction
  * @param firstOffset of its first record in this partition
  * @param lastOffset of the marker, inclusive
  * @param aborted or committed

@@ -2,7 +2,7 @@
 package io.tailrace.log.producer;
 
 /**
- * A producer as DescribeProducers tells it, and as a snapshot keeps it.
+ * A producer as DescribeProducers reports it, and as a snapshot keeps it.
  *
  * @param producerId at least 0
  * @param epoch of the producer

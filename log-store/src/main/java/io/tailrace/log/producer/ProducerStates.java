@@ -11,23 +11,23 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producers of one log: who wrote last with which epoch and sequence, and which transactions are undecided.
+ * The producers of one log: the last epoch and sequence of each, and their undecided transactions.
  *
- * <p>All of it follows from the batches of the log in their order: {@link #check} decides about a batch without changing
- * anything, {@link #append} takes in a batch that has its offsets, whoever appended it, and never refuses. So the state of
- * a leader, of a follower, and of a log read back from disk agree. A snapshot ({@link ProducerSnapshot}) only saves reading
- * from the start.
+ * <p>The state follows from the batches of the log in their order. {@link #check} validates a batch without changing anything.
+ * {@link #append} applies a batch that has its offsets, from any source, and never rejects one. So a leader, a follower and a log
+ * that is read back from disk agree. A snapshot ({@link ProducerSnapshot}) only saves reading from the start.
  *
- * <p><b>Idempotence.</b> A producer's batches carry (id, epoch, sequence). The next batch has to follow the last sequence;
- * one of the last five again is a duplicate; a higher epoch begins at sequence 0; a lower one is refused with
- * INVALID_PRODUCER_EPOCH (a client that is fenced for good learns that from the coordinator, so the log never says
- * PRODUCER_FENCED; Kafka 2.7 on). A producer of which nothing is known may begin anywhere: it may have been forgotten (KIP-360), or have written to
- * an earlier topic of that name; so UNKNOWN_PRODUCER_ID is never answered. Who hosts the log keeps out a batch that overtook its producer's first one.
+ * <p><b>Idempotence.</b> A producer's batches carry (id, epoch, sequence). The next batch must follow the last sequence; a repeat
+ * of one of the last five is a duplicate. A higher epoch begins at sequence 0, and a lower one gets INVALID_PRODUCER_EPOCH. Since
+ * Kafka 2.7 only the coordinator returns PRODUCER_FENCED. An unknown producer may begin at any sequence, because it may have
+ * expired (KIP-360) or have written to an earlier topic of that name. So the log never returns UNKNOWN_PRODUCER_ID. The log's
+ * host rejects a batch that overtook its producer's first one.
  *
- * <p><b>The gateway</b> writes for pages, which may send records again that they had no answer for, long after and in other batches. So of its producers
- * more is known: they begin at 0, and whoever began there has all that is up to its last sequence in the log. What is at or below it is told to be there,
- * without its offset if that is not known. Both hold as long as nobody may have been forgotten: while every batch since offset 0 was seen and nobody has
- * expired; and ids are never given out twice, so none above the greatest that has expired. That is kept with the log ({@link #forgottenUpTo}).
+ * <p><b>The gateway</b> writes for browsers, which may resend unanswered records much later and in other batches. Its producers
+ * always begin at 0, so the log has all records up to their last sequence. A record at or below it is reported as a duplicate,
+ * without an offset if that is unknown. This holds only for producers that cannot have been forgotten: the log has seen every
+ * batch since offset 0, and no producer with this id or a greater one has expired. Ids are never reused, so the log stores only
+ * the greatest expired id ({@link #forgottenUpTo}).
  *
  * <p><b>Transactions.</b> A transaction is <em>ongoing</em> from its first batch to its marker, then <em>unreplicated</em>
  * until the high watermark has passed the marker. The first unstable offset is the least first offset of both kinds;
@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * moves past it, so {@link #append} hands out the {@link CompletedTransaction} and only {@link #complete} takes it from the
  * ongoing ones: if the index cannot be written, the stable offset stays (KAFKA-7866).
  *
- * <p>Times are arguments. Nothing is forgotten unless {@link #expire} is told to, by its own timer and not by retention
- * (KAFKA-9144, KIP-854).
+ * <p>Times are arguments. Only {@link #expire} forgets producers; it runs on its own timer, independent of retention (KAFKA-9144,
+ * KIP-854).
  */
 public final class ProducerStates {
 
@@ -46,7 +46,7 @@ public final class ProducerStates {
     /** For {@link #forgottenUpTo}: all that ever wrote here are known. */
     public static final long NOBODY = -1;
 
-    /** For {@link #forgottenUpTo}: anybody may have written here before. */
+    /** For {@link #forgottenUpTo}: any producer may have written here before. */
     public static final long ANYBODY = Long.MAX_VALUE;
 
     private record Transaction(long producerId, long lastOffset) {}
@@ -58,7 +58,7 @@ public final class ProducerStates {
     private final Verifications verifications = new Verifications();
     private long endOffset;
 
-    /** Who is not known, and has a greater id, has never written here. */
+    /** An unknown producer with a greater id has never written here. */
     private long forgottenUpTo = NOBODY;
 
     public ProducerStates(ProducerLimits limits) {
@@ -131,7 +131,7 @@ public final class ProducerStates {
         return batch.isControl() ? appendControl(batch, nowMs) : appendData(batch, nowMs);
     }
 
-    /** All batches below that offset, which the log has or had, should have been taken in: if some were not, nobody knows whose they were. */
+    /** Notes that the log has or had batches up to that offset. If some were not applied here, their producers are unknown. */
     public void sawUpTo(long offset) {
         if (offset != endOffset) {
             forgottenUpTo = ANYBODY;
@@ -300,7 +300,7 @@ public final class ProducerStates {
      * {@link #reset}, then takes over a snapshot made at {@code offset}; batches from there on are to be appended next.
      *
      * @param forgottenUpTo what {@link #forgottenUpTo()} was when it was made, or later
-     * @param heardMs when each producer wrote last, as {@link #heardMs()} told; or one time for all of them, the latest that it may have been
+     * @param heardMs when each producer wrote last, as {@link #heardMs()} returned it; or one upper bound for all of them
      */
     public void load(
             Collection<ProducerDescription> snapshot, long offset, long forgottenUpTo, long[] heardMs, long nowMs) {

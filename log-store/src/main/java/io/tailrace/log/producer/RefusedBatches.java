@@ -17,7 +17,7 @@ import java.util.Map;
  */
 public final class RefusedBatches<K> {
 
-    /** What follows a refused batch was under way when it was refused, and so comes soon; each time the batch is refused again counts anew. */
+    /** Batches that follow a rejected one were already in flight, so they arrive soon. Each new rejection restarts this time. */
     static final long REMEMBERED_MS = 10_000;
 
     static final int MOST = 10_000;

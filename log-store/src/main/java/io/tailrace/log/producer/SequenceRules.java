@@ -6,7 +6,7 @@ import io.tailrace.protocol.record.RecordBatchView;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Which batch of a producer may come next; pure. {@link ProducerStates} tells the rules. */
+/** Decides which batch of a producer may come next; pure. {@link ProducerStates} describes the rules. */
 final class SequenceRules {
 
     private static final ProducerVerdict ACCEPTED = ProducerVerdict.Accepted.ACCEPTED;
@@ -25,8 +25,8 @@ final class SequenceRules {
                     "marker for producer %d has epoch %d".formatted(batch.producerId(), epoch));
         }
         if (known != null) {
-            // The same marker again after its answer was lost: the transaction is over, and writing it once more harms
-            // nobody.
+            // The same marker again after its response was lost. The transaction is over, so a second marker is
+            // harmless.
             boolean repeated = epoch == known.epoch() && !known.hasTransaction();
             boolean stale = hasOwnEpoch ? epoch <= known.epoch() && !repeated : epoch < known.epoch();
             if (stale) {
@@ -95,7 +95,7 @@ final class SequenceRules {
         return outOfOrder(batch, "the one after " + known.lastSequence());
     }
 
-    /** The verdict on a batch whose producer has written nothing here, and should begin at 0. */
+    /** The verdict on a batch of a producer that has written nothing here, and should begin at 0. */
     static ProducerVerdict notTheFirst(RecordBatchView batch) {
         return outOfOrder(batch, "0, as this producer has written nothing here");
     }

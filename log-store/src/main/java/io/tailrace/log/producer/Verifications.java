@@ -5,10 +5,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transactions whose first batch waits for the coordinator's word that this partition belongs to them (KIP-890), where all of a producer share its epoch.
+ * Transactions that wait for the coordinator to confirm that this partition belongs to them (KIP-890). Needed where all
+ * transactions of a producer share one epoch.
  *
- * <p>A guard is good for one transaction of one producer: the batch or marker that is appended next, whoever's it is, takes
- * it away, so that a verification that answers late cannot let a batch into a later transaction.
+ * <p>A guard is valid for one transaction of one producer. The next appended batch or marker removes it, so a late confirmation
+ * cannot admit a batch to a later transaction.
  */
 final class Verifications {
 

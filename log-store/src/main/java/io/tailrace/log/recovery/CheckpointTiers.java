@@ -13,9 +13,9 @@ import org.apache.kafka.common.TopicPartition;
  * Chooses what a shard writes when something is new about a few of its partitions: not the whole checkpoint, but a small one beside it, of
  * these partitions and those of earlier small ones.
  *
- * <p>There are small ones of several sizes, the tiers. Tier 1 has room for a quarter of all partitions, and each further one for a quarter of the
- * one before. What is new goes into the last tier with room for it and for all that the tiers behind it have. So a partition is written anew a few
- * times for each tier, and not once for each change of any other.
+ * <p>Small checkpoints come in several sizes, the tiers. Tier 1 has room for a quarter of all partitions, and each further tier
+ * for a quarter of the one before. Changes go into the last tier that has room for them and for all later tiers. So a partition
+ * is rewritten a few times for each tier, not once for each change of another partition.
  */
 public final class CheckpointTiers {
 

@@ -31,7 +31,7 @@ public record LogCheckpoint(
         epochs = List.copyOf(epochs);
     }
 
-    /** The end of a log that nobody has looked at since a crash. */
+    /** The end of a log that has not been recovered since a crash. */
     public static final long UNKNOWN = -1;
 
     /** Of a new log. */

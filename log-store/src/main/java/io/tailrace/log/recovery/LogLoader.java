@@ -26,10 +26,9 @@ import java.util.function.Consumer;
 /**
  * Opens a log from its directory, after a clean stop or a crash alike.
  *
- * <p>All below the <em>recovery point</em> was synced and is believed; all above it may be torn, so it is read and checked
- * batch by batch, and cut off at the first that is not sound. After a clean stop the recovery point is the end, and nothing
- * but the last few kilobytes is read. What can be derived from the segments (indexes, epochs, producers) is made anew where it
- * is missing or wrong.
+ * <p>Data below the <em>recovery point</em> was synced and is trusted. Data above it may be torn, so it is checked batch by batch
+ * and truncated at the first invalid one. After a clean stop the recovery point is the end, and only the last few kilobytes are
+ * read. Indexes, epochs and producers are rebuilt from the segments if they are missing or wrong.
  *
  * <p>A batch that is not sound <em>below</em> the recovery point is another matter: it was promised. Then nothing is cut or
  * deleted; a {@link StorageException} of kind CORRUPT puts the log offline for people, or a healthy replica, to mend.
@@ -44,7 +43,7 @@ public final class LogLoader {
     private final Consumer<Path> retired;
     private final long nowMs;
 
-    /** @param retired is told the files that only wait for their removal */
+    /** @param retired receives the files that only wait for their removal */
     public LogLoader(Workbench bench, ProducerLimits producerLimits, Consumer<Path> retired, long nowMs) {
         this.bench = bench;
         this.producerLimits = producerLimits;

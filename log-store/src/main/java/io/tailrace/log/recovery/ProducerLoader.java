@@ -16,8 +16,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Brings back what a log knows of its producers: the latest snapshot that can be believed, and the headers of the batches after
- * it. The transaction indexes of the replayed part are made anew on the way.
+ * Restores the producers of a log from the latest valid snapshot and the headers of later batches. It also rebuilds the
+ * transaction indexes of the replayed part.
  */
 record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits limits, long nowMs) {
 
@@ -59,8 +59,8 @@ record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits li
             long offset = offsets[i];
             Path file = listing.directory().resolve(SegmentFiles.name(offset, SegmentFiles.PRODUCER_SNAPSHOT));
             if (offset > segments.endOffset()) {
-                // It tells of batches that a crash or a cut took. Others will have their offsets, and it must not be
-                // found then.
+                // It describes batches that a crash or truncation removed. New batches will get their offsets, so it
+                // must go.
                 bench.disk().delete(file);
                 segments.unsynced().directory();
                 continue;

@@ -6,7 +6,7 @@ import io.tailrace.log.producer.ProducerSnapshot;
 import java.util.List;
 
 /**
- * What is in memory of a log that nobody has used for a while, or ever, as its files may not say it.
+ * What stays in memory of an unloaded log, because its files may not have it.
  *
  * @param epochs the history of its leader epochs
  * @param producers the content of a {@link ProducerSnapshot} at the end of the log

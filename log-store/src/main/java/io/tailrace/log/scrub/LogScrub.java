@@ -12,14 +12,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads all segments of one log but the last, which is still being written, and checks every batch. In steps, so that its worker can pace it and be told to
- * stop. Memory is one chunk, however large a batch says it is.
+ * Checks every batch in all segments of one log, except the segment that is still being written. It works in steps, so that its
+ * worker can pace and stop it. It needs one chunk of memory, whatever size a batch declares.
  *
- * <p>Beside the CRC the parts of a batch that it does not cover are checked for what must hold whatever compaction took out: offsets and leader
- * epochs never go back, and a segment ends where the next one begins.
+ * <p>It checks the CRC, and also the fields that the CRC does not cover. Even after compaction, offsets and leader epochs never
+ * decrease, and a segment ends where the next one begins.
  *
- * <p><b>The log goes on meanwhile.</b> A file that retention or compaction has taken away is left out. One that is being cut or replaced may look
- * damaged; who finds damage looks a second time ({@link #isSame}).
+ * <p><b>The log stays in use.</b> Files that retention or compaction has removed are skipped. A file that is being truncated or
+ * replaced may look damaged, so the caller checks a second time ({@link #isSame}).
  */
 public final class LogScrub implements AutoCloseable {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Looks for rot in what a log has and nobody reads. Start reading at {@link io.tailrace.log.scrub.LogScrub}.
+ * Looks for corruption in stored records that no client reads. Start reading at {@link io.tailrace.log.scrub.LogScrub}.
  *
  * <p>Single-threaded; on any thread, since files are read through descriptors of its own and nothing of a log is touched.
  */

@@ -58,7 +58,7 @@ public final class AbortedIndex {
         }
     }
 
-    /** Forgets all entries, to be told them anew. */
+    /** Forgets all entries, before they are added again. */
     public void clear() {
         entries = new AbortedTransactions();
         isChanged = isInFile;

@@ -2,9 +2,9 @@
 package io.tailrace.log.segment;
 
 /**
- * How much longer than its batches the file of an active segment is made. The file system does its work for each piece of a file
- * that is new to it, and for each length that it is told: one large piece ahead costs less than many small ones. What is there
- * is zeros, and goes when the segment is sealed or nobody has written to it for a moment.
+ * How much space is preallocated after the batches of an active segment. Each new extent and each change of length costs the file
+ * system work, so one large piece is cheaper than many small ones. The space holds zeros, and is released when the segment is
+ * sealed or idle for a moment.
  *
  * @param smallestBytes less is not worth it
  * @param largestBytes never more

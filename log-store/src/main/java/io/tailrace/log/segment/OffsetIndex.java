@@ -12,8 +12,8 @@ import io.tailrace.log.segment.OpenFiles.Handle;
  *   4     4  position of that batch's first byte in the segment
  * </pre>
  *
- * Both rise from entry to entry. Whoever looks for an offset takes the greatest entry that is not above it and reads headers
- * from there: the batch at the entry ends at or before the offset, so the one looked for is that batch or a later one.
+ * Both rise from entry to entry. A lookup takes the greatest entry that is not above the offset and reads headers from there. The
+ * batch at that entry ends at or before the offset, so the wanted batch is that one or a later one.
  */
 final class OffsetIndex {
 

@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files a shard keeps open between uses: at most {@code capacity}, the least recently used go first. A log that nobody
- * touches holds no file.
+ * The files a shard keeps open between uses: at most {@code capacity}, the least recently used go first. An idle log holds no
+ * file.
  *
- * <p>A {@link Handle} that is pinned has bytes to be synced and stays open, beyond the capacity if need be: the kernel tells a
- * failed write-back to descriptors that were open when it failed, so a file is synced through the descriptor that wrote it.
+ * <p>A pinned {@link Handle} has unsynced bytes and stays open, even beyond the capacity. The kernel reports a failed write-back
+ * only to descriptors that were open at the time, so a file is synced through the descriptor that wrote it.
  */
 public final class OpenFiles {
 
@@ -105,7 +105,7 @@ public final class OpenFiles {
             return touch(OpenMode.CREATE).file();
         }
 
-        /** The file with a reference for the caller, who releases it. */
+        /** The file with a new reference, which the caller must release. */
         public SharedFile share() {
             return touch(OpenMode.WRITE).retain();
         }

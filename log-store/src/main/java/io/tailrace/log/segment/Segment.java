@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segment {
 
-    /** Of an index that is made anew while its log is in use; Kafka's default. */
+    /** Of an index that is rebuilt while its log is in use; Kafka's default. */
     private static final int REBUILD_INTERVAL_BYTES = 4096;
 
     private final Workbench bench;
@@ -215,7 +215,7 @@ public final class Segment {
         return (known < 0 ? positionOf(offset) : known) < sizeBytes;
     }
 
-    /** Does a search; if the indexes led it astray, makes them anew and does it again. */
+    /** Runs a search. If the indexes turn out to be wrong, rebuilds them and searches again. */
     private <T> T healing(Supplier<T> search) {
         try {
             return search.get();
@@ -338,7 +338,7 @@ public final class Segment {
     }
 
     /**
-     * Takes a sealed segment as it is. Its indexes are believed if they are plausible, and made anew otherwise.
+     * Takes a sealed segment as it is. Its indexes are used if they are plausible, and rebuilt otherwise.
      *
      * @param endOffset where the next segment begins
      */
@@ -391,7 +391,7 @@ public final class Segment {
         return offsets.offsetAt(entry);
     }
 
-    /** Reads the headers of {@code [0, sizeBytes)} and makes the indexes anew. */
+    /** Reads the headers of {@code [0, sizeBytes)} and rebuilds the indexes. */
     private void rebuildIndexes(int indexIntervalBytes) {
         long size = sizeBytes;
         long end = endOffset;

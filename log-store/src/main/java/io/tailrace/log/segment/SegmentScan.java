@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * Reads a segment's batches in full and believes nothing: framing, CRC-32C, rising offsets, leader epochs that do not fall.
  * What a crash may have torn goes through here; all else is trusted to have gone through it before.
  *
- * <p>The epochs tell sound batches that a cut had taken, and a crash brought back, from those that were to replace them.
+ * <p>A crash can bring back valid batches that were truncated. The epochs distinguish them from the batches that replaced them.
  */
 public final class SegmentScan {
 

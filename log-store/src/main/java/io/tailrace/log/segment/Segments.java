@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The segments of one log, by base offset, never none: the last one is active and takes the appends, the others are sealed.
  *
- * <p>A segment is retired by renaming its files to {@code .deleted}; whoever owns the log removes them later. A reader that
- * holds a slice keeps its file open meanwhile.
+ * <p>A segment is retired by renaming its files to {@code .deleted}; the owner of the log removes them later. A reader that holds
+ * a slice keeps its file open meanwhile.
  */
 public final class Segments {
 
@@ -39,7 +39,7 @@ public final class Segments {
 
     /**
      * @param segments by rising base offset, at least one
-     * @param retired is told the files that only wait for their removal
+     * @param retired receives the files that only wait for their removal
      */
     public Segments(
             Workbench bench,
@@ -178,8 +178,8 @@ public final class Segments {
     }
 
     /**
-     * A new segment begins where the last one ends, even if the next batch lies higher, as in a copy of a compacted log: so
-     * that recovery can tell a lost tail from a gap. Only a gap wider than an index entry makes an exception.
+     * A new segment begins where the last one ends, even if the next batch lies higher, as in a copy of a compacted log. So
+     * recovery can distinguish a lost tail from a gap. The exception is a gap too wide for an index entry.
      */
     private long nextBase(RecordBatchView batch) {
         long end = endOffset();
@@ -330,7 +330,7 @@ public final class Segments {
         }
         old.clear();
         segments.add(at, cleaned);
-        unsynced.directory(); // so that whoever waits for a sync of the old files is told of one
+        unsynced.directory(); // so that appends that wait for the old files get a sync
     }
 
     /**
@@ -352,7 +352,7 @@ public final class Segments {
         return null;
     }
 
-    /** Forgets the aborted transactions whose markers lie at or above {@code offset}: they are about to be told anew. */
+    /** Forgets the aborted transactions with markers at or above {@code offset}, before they are added again. */
     public void forgetAbortedFrom(long offset) {
         for (int i = Math.max(0, floor(offset)); i < segments.size(); i++) {
             AbortedIndex index = segments.get(i).aborted();

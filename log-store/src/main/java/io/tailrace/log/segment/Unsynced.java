@@ -16,7 +16,7 @@ public final class Unsynced {
     /** @param pinned whether the file stays open until it is handed out: so where a sync is certain to come soon */
     void file(Handle handle, boolean pinned) {
         if (!files.contains(handle)) {
-            forget(handle); // a log that was loaded anew has other handles for the same files
+            forget(handle); // a reloaded log has other handles for the same files
             files.add(handle);
         }
         if (pinned) {

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
  *  26     8  last stable offset at the time the marker was appended
  * </pre>
  *
- * @param producerId whose transaction it was
+ * @param producerId the producer of the transaction
  * @param firstOffset of the first record of the transaction
  * @param lastOffset of the abort marker, inclusive
  * @param lastStableOffset all below is decided without looking at later entries; rises from entry to entry, which is what

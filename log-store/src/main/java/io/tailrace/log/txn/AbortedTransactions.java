@@ -9,8 +9,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The aborted transactions whose abort markers lie in one segment, in the order of the markers: the content of its {@code
- * .txnindex} file ({@link AbortedTransaction} has the bytes).
+ * The aborted transactions with an abort marker in one segment, in the order of the markers. This is the content of its
+ * {@code .txnindex} file ({@link AbortedTransaction} has the bytes).
  *
  * <p>A transaction may begin in an earlier segment than it ends, never the other way round. A fetch of {@code [from, to)}
  * therefore asks the segment it starts in and then later ones, until a lookup says it is {@link Lookup#complete}: an entry

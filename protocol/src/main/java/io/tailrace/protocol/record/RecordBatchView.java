@@ -77,8 +77,8 @@ public final class RecordBatchView {
     /**
      * Moves to the next batch.
      *
-     * @return false when no whole batch is left: less than its header, less than its length says, or a length too small to
-     *     be a batch. {@link #nextPosition} then tells where the sound bytes end.
+     * @return false when no whole batch is left: less than its header, less than its length says, or a length too small to be a
+     *     batch. {@link #nextPosition} is then the end of the valid bytes.
      */
     public boolean next() {
         int start = nextPosition;
@@ -242,7 +242,7 @@ public final class RecordBatchView {
     }
 
     /**
-     * Sets the greatest timestamp and who gave it. The CRC is computed again only if that changes a byte.
+     * Sets the greatest timestamp and its type. The CRC is computed again only if that changes a byte.
      *
      * @return whether it did
      */

@@ -51,7 +51,7 @@ public final class SnappyBlocks {
     }
 
     /**
-     * To be asked before kafka-clients reads a batch that nobody has read before.
+     * Call this before kafka-clients reads an unchecked batch.
      *
      * @throws CorruptRecordException a block claims more than its bytes can hold
      */

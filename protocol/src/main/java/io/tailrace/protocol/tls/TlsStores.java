@@ -19,10 +19,11 @@ import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one end of a connection shows, and whom it believes. Read by kafka-clients, so that whatever Kafka takes is taken: JKS, PKCS12, and PEM in files or in the properties themselves.
+ * The key store and trust store of one end of a connection. kafka-clients reads them, so all of Kafka's formats work: JKS,
+ * PKCS12, and PEM in files or in the properties themselves.
  *
  * @param keys absent if it shows nothing
- * @param trusted absent for whom the JVM believes
+ * @param trusted absent for the JVM's default trust store
  */
 public record TlsStores(Optional<KeyManagerFactory> keys, Optional<TrustManagerFactory> trusted) {
 

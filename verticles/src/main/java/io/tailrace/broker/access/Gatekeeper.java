@@ -32,7 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What each listener asks of those who connect, and what they may do then, as the operator has set it. */
+/** Builds authentication, authorization and quotas for each listener from the operator's settings. */
 public final class Gatekeeper {
 
     private final Vertx vertx;

@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes who was refused what, and who changed what, to the topic {@value #TOPIC}, within a second. What cannot be written yet waits, up to {@value
- * #WAITING_MAX} events; then the oldest are dropped, and how many is written instead. Nobody waits for it.
+ * Writes denied requests and administrative changes, with their users, to the topic {@value #TOPIC} within a second. Up to
+ * {@value #WAITING_MAX} events wait while it cannot be written. Beyond that the oldest are dropped, and their number is written
+ * instead. No request waits for it.
  *
  * <p>Any thread.
  */

@@ -36,10 +36,11 @@ import java.util.concurrent.ConcurrentMap;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The log of the whole cluster for the gateway: what this node leads is asked of its own shards, everything else of the node that leads it.
+ * Gives the gateway access to all partitions of the cluster: through this node's shards if it leads them, otherwise through their
+ * leader.
  *
- * <p>Who was asked and leads no longer is not waited for: it may be dead, and its answer never come. Safe from any thread; futures complete on
- * the context that asked.
+ * <p>A request stops waiting when its node loses the leadership, because that node may never answer. Safe from any thread;
+ * futures complete on the caller's context.
  */
 public final class ClusterLogs implements LogShards {
 

@@ -8,7 +8,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Who is let in, and what they may do: the broker's own rules. Any thread. */
+/** Authenticates and authorises users of the gateway by the broker's own rules. Safe from any thread. */
 @FunctionalInterface
 public interface Access {
 

@@ -5,7 +5,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.vertx.core.Future;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Kafka's own APIs, as the broker answers them to its clients; the broker brings it. */
+/** Calls the handlers of Kafka's APIs that also serve Kafka clients. The broker implements it. */
 @FunctionalInterface
 public interface KafkaApis {
 

@@ -23,7 +23,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The coordinator of one group, asked for one member with a topic, through the same APIs that Kafka clients use and with the visitor's rights. */
+/** Sends the requests of one group member to its coordinator, through Kafka's APIs and with the user's permissions. */
 public final class GroupCoordinator {
 
     private static final int FIND_VERSION = 4;

@@ -10,8 +10,8 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * One member of a consumer group (KIP-848) on behalf of a browser: beats, takes what it is assigned, gives back what it is not assigned any
- * longer.
+ * One member of a consumer group (KIP-848) on behalf of a browser. It sends heartbeats, takes assigned partitions and releases
+ * revoked ones.
  *
  * <pre>
  *  FINDING ──Found──► JOINING ──Beaten──► MEMBER ──Closed──► left
@@ -20,10 +20,11 @@ import org.apache.kafka.common.protocol.Errors;
  *     └── no coordinator, or another ───────┘
  * </pre>
  *
- * <p><b>Giving back.</b> The coordinator gives a partition to somebody else only when the member has said that it has it no longer. It says so
- * when the client has released it, having committed what it wants to commit, or has had its time. In between nothing is read for it.
+ * <p><b>Revocation.</b> The coordinator reassigns a partition only after the member reports that it has released it. The member
+ * does so when the browser has committed and released the partition, or after a timeout. It reads nothing from the partition in
+ * between.
  *
- * <p><b>Fenced.</b> A member that the coordinator has given up has nothing any more, and joins anew.
+ * <p><b>Fencing.</b> A member that the coordinator has removed loses all partitions and joins again.
  *
  * <p>One heartbeat is under way at a time. Owned by one event loop. Ignores what comes after it was closed.
  */

@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * All that is served by plain HTTP on one event loop: who may ask, then one resource after the other. WebSockets never come here, see {@link Handshakes}.
+ * Serves plain HTTP on one event loop: it checks access, then offers the request to each resource in turn. WebSockets go to
+ * {@link Handshakes} instead.
  *
  * <pre>
  *  /healthz /readyz                {@link HealthResource}, for everybody

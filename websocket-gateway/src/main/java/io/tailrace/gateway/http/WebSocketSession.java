@@ -28,7 +28,10 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
-/** One WebSocket of {@code tailrace.v1.json} or {@code tailrace.v1.bin}: hears frames, keeps the subscriptions. */
+/**
+ * One WebSocket of {@code tailrace.v1.json} or {@code tailrace.v1.bin}. It handles the client's frames and keeps its
+ * subscriptions.
+ */
 final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSession.Client {
 
     /** Silence, pongs included, after which a connection is dead. */

@@ -22,9 +22,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those of one event loop that are behind, waiting in line to be read for. So many reads go on at a time, which bounds the memory of all of them.
- * Who waits for the same part of a partition as the first in its line goes along, and costs neither a read nor an unpacking: the more there are
- * that are behind, the more of them one read serves. Once together they stay together, as they ask for the same place next.
+ * Queues the reads for lagging subscribers of one event loop. The number of concurrent reads is limited, which bounds their
+ * memory. Subscribers that need the same part of a partition share one read and one decompression, so each read serves more of
+ * them as their number grows. They then stay together, because they need the same next position.
  */
 final class Backlog {
 

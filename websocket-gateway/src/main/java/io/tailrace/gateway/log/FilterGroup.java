@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Members of a {@link Tail} that look at it in the same way. Most often there is one: who asks for a key is seldom in company. */
+/**
+ * The members of a {@link Tail} that use the same view. Usually there is only one, because few subscribers filter by the same
+ * key.
+ */
 final class FilterGroup {
 
     private static final TailMember[] NOBODY = {};

@@ -9,7 +9,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
 
-/** The log of the cluster, as the gateway asks for it, wherever a partition is led; the broker brings it. */
+/** Gives the gateway access to all partitions of the cluster, on any leader. The broker implements it. */
 public interface LogShards {
 
     /**

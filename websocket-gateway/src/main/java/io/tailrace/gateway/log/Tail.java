@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Those of one event loop that stand at the end of a partition, however they look at it. Each of them costs a write for what it is shown, and
- * nothing at all for what it is not.
+ * The subscribers of one event loop that are at the end of a partition, with any filter. A subscriber costs one write for the
+ * records that it gets, and nothing for the others.
  *
- * <p>A tail has no memory. Who cannot take a chunk leaves, reads for itself from where it stands, and is back when it stands at the end again.
+ * <p>A tail buffers nothing. A subscriber that cannot take a chunk leaves, reads on its own from its position, and rejoins at the
+ * end.
  *
- * <p>A view that appears while a pass of the {@link TailReader} goes on gets nothing of that pass; its members read once more for themselves,
- * unless they stand behind the pass already.
+ * <p>A view that is added during a pass of the {@link TailReader} gets nothing from that pass. Its members read once more on
+ * their own, unless they are already past it.
  */
 final class Tail {
 

@@ -18,19 +18,20 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a partition, read once for this node: one waiting read, one unpacking of each record and one encoding, whose bytes go to the
- * {@link Tail}s of all event loops that have somebody there.
+ * Reads the end of a partition once for the whole node: one long poll, one decompression and one encoding. The bytes go to the
+ * {@link Tail} of each event loop with subscribers there.
  *
  * <pre>
  *   round ──► waiting read ──► pass (on a worker) ──► served by each tail ──► round …
  * </pre>
  *
- * <p>A pass is for the views that were looked for when it began. One that appears later may be seen for some records of it and not for others,
- * so the pass is not for it: see {@link #add}. The next one begins when all tails have served this one.
+ * <p>A pass serves the views that existed when it began. A later view might match only some of its records, so it waits for the
+ * next pass; see {@link #add}. That pass begins when all tails have served this one.
  *
- * <p>A reader has no memory: one that fails, or does not get on, ends, and so do its tails; their members' own reads find out why.
+ * <p>A reader keeps no records. If it fails or makes no progress, it ends together with its tails. Their members then read on
+ * their own and get the error.
  *
- * <p>Reads, and tells what it read, on the event loop of its home. Who comes and goes is kept under a lock, for tails are on other loops.
+ * <p>It reads and publishes on the event loop that created it. A lock guards the list of tails, because they run on other loops.
  */
 final class TailReader {
 

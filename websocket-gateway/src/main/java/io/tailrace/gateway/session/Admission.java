@@ -2,10 +2,10 @@
 package io.tailrace.gateway.session;
 
 /**
- * How fast connections are taken in, for when all come at once: after a network was cut, or another node went. A token bucket, kept as the time
- * at which it will be full again (the virtual scheduling of ITU-T I.371). Who finds it empty is told to wait for a token of its own; where too
- * many wait already, when to ask again. Those who are sent away are counted, each gets a time behind the one before, and so they come back no
- * faster than they can be taken.
+ * Limits the rate of new connections when many clients reconnect at once, for example after a node failed. It is a token bucket,
+ * stored as the time at which it is full again (the virtual scheduling of ITU-T I.371). If it is empty, a client waits for a
+ * token of its own. If too many wait, the client gets a time to retry. These times are spaced out, so clients return no faster
+ * than they can be admitted.
  *
  * <p>Pure; belongs to one event loop.
  */

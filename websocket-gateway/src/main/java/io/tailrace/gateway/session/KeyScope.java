@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some keys of a topic: whole ones, and all that begin in certain ways. A value. No entry covers another, so a key fits at most one of them.
+ * A set of keys in a topic: exact keys and key prefixes. Immutable. No entry covers another, so a key matches at most one.
  *
  * @param keys whole keys
  * @param beginnings what a key may begin with; an empty one stands for all keys

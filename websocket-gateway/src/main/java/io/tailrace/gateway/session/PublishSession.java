@@ -13,24 +13,25 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client publishes, over all its connections: one that comes back sends again what it has had no answer to, and each record is written
- * once, also if the node was killed in between, or is another one.
+ * The publishing state of one client, across its connections. After a reconnect the client resends all unanswered records. Each
+ * record is written once, even if the node was killed or the client reaches another node.
  *
- * <p>While the node lives it remembers. Beyond that the log does: a session writes as an idempotent producer, whose id its client is told. In each
- * partition (a <em>lane</em>) records are numbered in the order in which the client sent them, and each answer says how far that is. So a client
- * that comes to a node which knows nothing brings the id and the numbers, sends what is unanswered in the old order, and every record gets the number
- * that it had; the log knows which it has seen.
+ * <p>A running node remembers the session. Otherwise the log detects duplicates: a session writes as an idempotent producer, and
+ * the client gets the producer id. In each partition (a <em>lane</em>) records are numbered in the client's order, and each
+ * answer reports the count. At a new node the client presents the id and the counts, and resends unanswered records in the old
+ * order. So every record gets its old number.
  *
- * <p>That holds as long as <b>what is written of a lane is always the beginning of what the client will send again</b>. So:
+ * <p>This requires that <b>the written records of a lane are always a prefix of what the client will resend</b>. Therefore:
  *
  * <ul>
- *   <li>a lane has one batch under way; what comes meanwhile goes with the next;
- *   <li>a batch of which it is not known whether it was written is tried again until it is, and nothing passes it; in a session that was begun
- *       elsewhere that is any that could not be written for the moment;
- *   <li>a record that is refused takes no number. Nothing more is written until the client is known to have heard of it, or else it would count it;
- *   <li>nothing is written with a producer id before the client is known to have heard of that;
- *   <li>a new connection gets nothing written that waited on the old one: it will be sent again;
- *   <li>nor is it answered before it is sent again: a client that got answers in another order would count wrongly.
+ *   <li>a lane has one batch in flight, and later records go into the next;
+ *   <li>a batch with an unknown outcome is retried until it is written, and no later batch passes it. In a session that began on
+ *       another node, that applies to every temporary failure;
+ *   <li>a rejected record gets no number. Nothing more is written until the client has confirmed the rejection, because it would
+ *       count that record otherwise;
+ *   <li>nothing is written with a producer id before the client has confirmed that id;
+ *   <li>records that waited on an old connection are not written, because the client will resend them;
+ *   <li>a record is not answered before it is resent, because answers in another order would break the client's count.
  * </ul>
  *
  * <p>Pure but for its lock: connections of one client may be on different event loops.

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription to some partitions of a topic: what to read, what to send, what to tell.
+ * One subscription to some partitions of a topic. It decides what to read, which records to send and which notices to send.
  *
- * <p>A subscriber is nothing but a position in each partition and some credit. Records are read because there is credit for them and the socket
- * takes them, and for no other reason; whoever grants nothing costs a few words of memory, lags in the log, and goes on from there later.
- * Nothing waits in a queue, so nothing is ever dropped.
+ * <p>A subscriber is only a position in each partition and some credit. Records are read only when there is credit and the socket
+ * can take them. A subscriber without credit costs a few words of memory, lags in the log, and continues there later. Nothing is
+ * queued, so nothing is dropped.
  *
  * <pre>
  *               Opened                    credit, socket ready              at the end of the log
@@ -25,19 +25,19 @@ import org.jspecify.annotations.Nullable;
  *                            └── unavailable ──► RETRYING ──► where it came from
  * </pre>
  *
- * <p><b>The seam between replay and live</b> needs no care, as there is none: TAILING means that the shared read happens to begin where this
- * subscription stands, and from then on tells it of what it wants and of nothing else. A chunk is taken only if it begins at the position, or
- * further on where there was nothing for this subscription, and is covered whole by the credit; otherwise the subscription reads for itself,
- * from the very same position. So each record comes once, in order, whichever way it came.
+ * <p><b>From replay to live records.</b> TAILING means that the node's shared read starts at this subscription's position, and
+ * from then on delivers its matching records. A chunk is taken only if the credit covers it and no matching record lies between
+ * the position and its start. Otherwise the subscription reads on its own from the same position. Either way each record arrives
+ * once, in order.
  *
- * <p><b>Each partition goes on by itself.</b> One that cannot be read is reported and tried again, while the others flow. Reads take turns and
- * share the credit.
+ * <p><b>Partitions are independent.</b> An unreadable partition is reported and retried while the others continue. Reads take
+ * turns and share the credit.
  *
- * <p><b>Sampling.</b> A subscriber that does not want to hear so often is at the end like others; what comes there is left alone until it is time,
- * and then read together.
+ * <p><b>Sampling.</b> A subscriber that wants fewer messages tails the partition like any other. New records are left in the log
+ * until its interval has passed, and then read together.
  *
- * <p><b>Gaps are told</b>, never passed over in silence: what retention deleted, what a new leader never had, a topic made anew. Offsets that
- * compaction, markers and aborted transactions leave empty are no gaps.
+ * <p><b>Gaps are always reported</b>: records that retention deleted or a new leader never had, and a recreated topic. Offsets
+ * that compaction, markers and aborted transactions leave empty are not gaps.
  *
  * <p>Owned by one event loop. Ignores what comes after it was closed.
  *

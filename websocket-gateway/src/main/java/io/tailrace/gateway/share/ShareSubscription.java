@@ -26,8 +26,8 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A member of a share group that reads one topic for one client. Its records are locked when they are sent, and only as many as the client has granted
- * credit for; others get what is open when it ends. On the event loop of the client's socket.
+ * A member of a share group that reads one topic for one client. It locks records when it sends them, up to the client's credit.
+ * When it ends, its open records go to other members. It runs on the event loop of the client's socket.
  */
 public final class ShareSubscription {
 

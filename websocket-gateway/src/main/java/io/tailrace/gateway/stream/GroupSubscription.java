@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.kafka.common.protocol.Errors;
 
-/** A subscription whose partitions a group's coordinator deals out: the member, and what it reads. */
+/** A subscription in a consumer group: it runs the group member and reads the partitions that the coordinator assigns. */
 public final class GroupSubscription implements GatewayMember.Listener {
 
     private final TopicImage topic;

@@ -27,10 +27,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does what a {@link SubscriptionMachine} decides.
+ * Runs a {@link SubscriptionMachine} and performs its effects.
  *
- * <p>Effects that bring an answer at once would call the machine while it is being obeyed; so events wait until the effects of the one before
- * are done.
+ * <p>An effect that completes at once would call the machine during its own step. So events wait until the effects of the
+ * previous event are done.
  */
 public final class SubscriptionHost implements TailMember {
 

@@ -19,13 +19,14 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns stored batches into a chunk for each of many readers that are behind, wherever in the batches they stand: unpacks each record once, finds
- * those who ask for its key by the key, and encodes it once for each encoding. For one use, on a worker.
+ * Turns stored batches into one chunk for each of many lagging readers, at any position in the batches. It decompresses each
+ * record once, looks up its readers by key, and encodes it once for each encoding. It is used once, on a worker.
  *
- * <p>What comes of one pass is bounded, as of a pass for those at the end ({@link SharedDecoder}).
+ * <p>The output of one pass is limited, as in {@link SharedDecoder}.
  *
- * <p>Only the first reader's position was checked against the log. Another's is taken for true if the log, at that place, was last written in the
- * epoch that the reader believes in: there is one log of an epoch. Who fails that gets nothing here, and has to be read for alone.
+ * <p>Only the first reader's position was checked against the log. Another position is accepted if the log has the reader's
+ * leader epoch at that offset, since an epoch has only one history. A reader that fails this check gets nothing here and needs a
+ * read of its own.
  */
 public final class BacklogDecoder {
 

@@ -10,9 +10,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.zip.Deflater;
 
 /**
- * Compresses messages for WebSockets that agreed on {@link DeflateOffer}. A DEFLATE stream (RFC 1951) may be put together of pieces that end on a
- * byte. So a message is a <em>stored</em> block with what is of one subscription, and behind it a piece that is made once and sent to all who get
- * the same.
+ * Compresses messages for WebSockets that agreed on {@link DeflateOffer}. A DEFLATE stream (RFC 1951) may consist of byte-aligned
+ * pieces. So a message starts with a <em>stored</em> block for one subscription, followed by a piece that is compressed once for
+ * all receivers.
  *
  * <p>For any thread. A piece of 64 KiB takes about a millisecond, and there are larger ones: work for a worker.
  */

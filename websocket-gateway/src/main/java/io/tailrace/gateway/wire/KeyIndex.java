@@ -13,10 +13,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Things by the keys that they are about: whole keys, and beginnings of keys. A record costs one look for its key, and one for each length that a beginning has, however many
- * things there are.
+ * A map from exact keys and key prefixes to values. Matching a record takes one lookup for its key and one for each distinct
+ * prefix length, however many values there are.
  *
- * <p>Changed by one thread at a time while another may look.
+ * <p>One thread at a time may change it while another reads.
  */
 final class KeyIndex<T> {
 

@@ -18,11 +18,11 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns stored batches into chunks for all views at once: unpacks each record once, and encodes it once for each encoding; or not at all, if all
- * that look want the batches as they are.
+ * Turns stored batches into chunks for all views at once. It decompresses each record once and encodes it once for each encoding.
+ * It does neither if all views want the batches as they are stored.
  *
- * <p>What comes of one pass is bounded: it ends early when enough is encoded, and if a single record is wanted in too many ways, the last of
- * them do not get it and are told where they were left. For one use, on a worker.
+ * <p>The output of one pass is limited, so a pass may end early. If too many views need different forms of one record, the last
+ * ones get their position instead of the record. It is used once, on a worker.
  */
 public final class SharedDecoder {
 

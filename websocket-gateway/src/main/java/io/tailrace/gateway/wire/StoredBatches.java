@@ -23,11 +23,11 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
- * What one read of the log brought, for readers who open batches themselves: looks at their headers and at nothing else, and gives out pieces of
- * the very bytes, in the form of {@link BinaryFrames}. However many readers there are, the batches are in memory once.
+ * The result of one read of the log, for clients that decode batches themselves. It reads only the batch headers, and returns
+ * slices of the stored bytes in the form of {@link BinaryFrames}. All readers share one copy of the batches.
  *
- * <p>A batch comes whole: to a reader who stands in the middle of it, and to one who is granted less than it holds. Left out are batches with
- * nothing in them for readers of committed records: markers, aborted transactions, and what compaction has emptied.
+ * <p>A batch is always sent whole, even if the reader's position is in its middle or its credit is smaller. Batches without
+ * committed records are left out: markers, aborted transactions, and batches that compaction has emptied.
  */
 final class StoredBatches {
 

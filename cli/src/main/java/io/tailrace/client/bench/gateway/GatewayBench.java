@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Runs the scenarios of the gateway one after the other and prints what they found. Blocks until done. */
+/** Runs the gateway's scenarios one after the other and prints their results. Blocks until done. */
 public final class GatewayBench {
 
     private GatewayBench() {}

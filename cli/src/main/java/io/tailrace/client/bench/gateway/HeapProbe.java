@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What lives on the heap of another JVM, asked with the JDK's {@code jcmd}. */
+/** Measures the live heap of another JVM with the JDK's {@code jcmd}. */
 final class HeapProbe {
 
     private static final Pattern USED = Pattern.compile("used (\\d+)K");

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This Tailrace and a peer on free ports and empty disks of this machine. They run from the first workload that wants them to until this is
- * closed, or this process ends; then their files go too.
+ * Runs this Tailrace and a second broker on free ports with empty directories. They start with the first workload that needs
+ * them. When this object is closed or the process ends, they stop and their files are deleted.
  */
 public final class OwnBrokers implements Bench.Running, AutoCloseable {
 

@@ -6,7 +6,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Why a command ends without having done its work: one sentence for who typed it, with what to do next. */
+/** A command failed. The message is one sentence for the user, with the cause and the next step. */
 public final class CommandException extends RuntimeException {
 
     private final boolean isPassing;

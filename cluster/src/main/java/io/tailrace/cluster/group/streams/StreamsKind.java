@@ -38,8 +38,8 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue;
 
 /**
- * Streams groups (KIP-1071): takes their records in, hands heartbeats on to {@link StreamsHeartbeats}, and lets timers remove the silent and
- * the slow. An empty classic group gives way to the first member that joins under its id; its offsets stay.
+ * Streams groups (KIP-1071). Applies their records, passes heartbeats to {@link StreamsHeartbeats}, and removes members when
+ * their timers expire. The first member that joins an empty classic group replaces it; the offsets stay.
  */
 public final class StreamsKind implements GroupKind {
 

@@ -26,13 +26,13 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * An image as the shortest list of records that makes it, and as bytes.
+ * Encodes an image as the shortest list of records that builds it.
  *
  * <pre>
  * snapshot := version i64 (big-endian), entry (as in {@link MetadataRecordCodec}), CRC-32C of all before, as i64
  * </pre>
  *
- * Equal images give equal bytes. Who is the controller is not part of it: the log itself knows that.
+ * Equal images give equal bytes. The controller's id is left out, because the log itself knows its leader.
  */
 public final class ImageSnapshot {
 

@@ -33,7 +33,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * The bytes of metadata records, in the log and in snapshots.
+ * Encodes and decodes metadata records, for the log and for snapshots.
  *
  * <p>A log entry is one batch of records that is applied whole or not at all:
  *

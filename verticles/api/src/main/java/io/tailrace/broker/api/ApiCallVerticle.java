@@ -22,8 +22,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's APIs for the gateway: the same handlers that answer Kafka connections, reached over the bus. So each operation is checked and
- * authorised in one place, whoever asks.
+ * Serves Kafka's APIs to the gateway over the bus, with the handlers that also serve Kafka connections. So each operation is
+ * checked and authorised in one place.
  */
 public final class ApiCallVerticle extends VerticleBase {
 

@@ -11,8 +11,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Who leads the partitions that a request sought here in vain, so that the client can go there without asking for metadata first (KIP-951).
- * Collects the nodes named in one response.
+ * Finds the current leaders of partitions that this node does not lead, so the client needs no metadata request (KIP-951). It
+ * collects the nodes for one response.
  */
 public final class CurrentLeaders {
 
@@ -28,7 +28,7 @@ public final class CurrentLeaders {
         this.listener = context.listener();
     }
 
-    /** The partition as the image has it, if it has a leader that can be told. */
+    /** The partition from the image, if the client can reach its leader. */
     public Optional<PartitionImage> of(String topic, int partition) {
         Optional<PartitionImage> found = image.partition(topic, partition)
                 .filter(at -> at.leader() != PartitionImage.NO_LEADER

@@ -10,7 +10,7 @@ import java.nio.channels.FileChannel;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** Brings records to the heap that were on their way to a socket, for whoever has none. Reads files: for workers. */
+/** Copies the records of a response to the heap, for callers without a socket. It reads files, so it runs on workers. */
 final class HeapRecords implements SliceSink {
 
     private final ByteBuffer all;

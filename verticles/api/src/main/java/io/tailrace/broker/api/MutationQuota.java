@@ -7,8 +7,8 @@ import io.tailrace.broker.request.RequestContext;
 public interface MutationQuota {
 
     /**
-     * Takes {@code partitions} off the quota of whoever asks. Who has used it up and speaks a version that knows of it is refused, and nothing is
-     * taken; of older versions it is taken all the same, and waited for after the answer.
+     * Charges {@code partitions} to the client's quota. If the quota is used up and the version supports it, the request is
+     * rejected and nothing is charged. Older versions are charged anyway, and throttled after the response.
      *
      * @param strict whether the request's version knows THROTTLING_QUOTA_EXCEEDED
      * @return whether to go on

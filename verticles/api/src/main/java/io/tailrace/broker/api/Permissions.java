@@ -11,7 +11,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /** What the sender of one request may do, in the words of the admin APIs. */
 public record Permissions(Authorizer authorizer, RequestContext context) {
 
-    /** What can be done to a topic; Metadata tells which of these are allowed. */
+    /** The operations on a topic; Metadata reports which of them are allowed. */
     private static final Set<AclOperation> ON_TOPIC = Set.of(
             AclOperation.READ,
             AclOperation.WRITE,
@@ -43,7 +43,7 @@ public record Permissions(Authorizer authorizer, RequestContext context) {
         return authorizer.allows(context, operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
-    /** Whether to show a topic; who may not see it is not refused anything. */
+    /** Whether to list a topic. A denial rejects no request. */
     public boolean seesTopic(String topic) {
         return authorizer.has(context, AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
     }

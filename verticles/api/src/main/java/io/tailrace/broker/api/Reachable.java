@@ -15,8 +15,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * The cluster as the sender of one request can reach it: by the listener that it came in by.
  *
- * <p>A node that advertises no address is told under the address that this client dialled, so that a broker on a laptop, in a container or
- * behind a port forward works with nothing configured. The gateway, which came by no listener, is told any address: it asks for the node alone.
+ * <p>A node that advertises no address is listed with the address that this client dialled. So a broker on a laptop, in a
+ * container or behind a port forward needs no configuration. The gateway uses no listener and gets any address, as it needs only
+ * the node id.
  */
 public record Reachable(ClusterImage image, RequestContext context) {
 
@@ -27,7 +28,7 @@ public record Reachable(ClusterImage image, RequestContext context) {
      */
     public record Node(int id, String host, int port, Optional<String> rack, boolean fenced) {}
 
-    /** All nodes that clients are told of, by id. */
+    /** All nodes that responses list, by id. */
     public List<Node> nodes(boolean withFenced) {
         List<Node> nodes = new ArrayList<>();
         for (BrokerImage broker : image.brokers().values()) {

@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Typed requests to the shards and the APIs of this process, over Vert.x's event bus.
  *
- * <p>A request costs one hop there and one back. The answer does not go through the bus's own reply: that would register a handler and start
- * a timer for each request. The call carries its answer instead ({@link Call}), and a shard's answers go back in one task per turn ({@link
- * Replies}).
+ * <p>A request costs one thread hop there and one back. The reply does not use the bus's own mechanism, which would register a
+ * handler and start a timer for each request. A {@link Call} carries the promise instead, and a shard's replies go back in one
+ * task per turn ({@link Replies}).
  *
  * <p><b>Bounds.</b> At most {@link #MAX_IN_FLIGHT} requests wait at one shard; more fail at once with {@link BusException}. Their bytes are
  * bounded where they enter, by the listener.

@@ -19,8 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch among the shards: each gets its partitions, all share one gate and one budget, and when one has answered the others are told not
- * to wait any longer.
+ * Runs one fetch on several shards. Each gets its partitions, and all share one threshold for {@code min.bytes} and one budget
+ * for {@code max.bytes}. When one shard replies, the others stop waiting.
  *
  * <p>Belongs to the event loop of the request, on which all answers arrive.
  */

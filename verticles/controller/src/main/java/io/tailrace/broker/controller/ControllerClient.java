@@ -6,7 +6,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
 
-/** How the rest of a node asks the controller, wherever it runs. Safe from any thread. */
+/** Sends requests to the controller, on this node or another. Safe from any thread. */
 public interface ControllerClient {
 
     /**

@@ -13,10 +13,11 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one connection between two members says on the wire: TLS, unless one of the two cannot. Hazelcast reads and writes on two threads, so the lock is this
- * object's.
+ * Encrypts one connection between two Hazelcast members with TLS, unless one of them cannot. Hazelcast reads and writes on two
+ * threads, so methods lock this object.
  *
- * <p>Who has dialled this node shows with the first byte what it speaks. It gets no further than that, or than a TLS handshake, unless it is a node.
+ * <p>The first byte of an incoming connection shows whether it uses TLS. A peer that is not a node gets no further than that byte
+ * or the TLS handshake.
  */
 final class MemberTlsTunnel {
 

@@ -11,8 +11,8 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What the gateway of one node asks of another node, and what it is told. Times to wait are spans: no two nodes have the same clock. Who
- * asks has authorised the visitor for what concerns records; {@link AskApi} carries the visitor along.
+ * The requests that one node's gateway sends to another node, and their responses. Timeouts are durations, because the clocks of
+ * nodes differ. The sender authorises access to records; {@link AskApi} carries the user's identity for all else.
  */
 public sealed interface NodeCall {
 

@@ -27,11 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node comes into its cluster: finds the others, learns which cluster they are, or agrees with them who begins one ({@link
- * FormationVote}); then asks whoever leads the metadata log to be let in, until it is.
+ * Brings a node into its cluster. It finds the other nodes and learns their cluster id, or agrees with them which node starts a
+ * new cluster ({@link FormationVote}). Then it asks the leader of the metadata log to admit it, until that succeeds.
  *
- * <p>It also remembers where each node said it is: a node that moved is found at its new address as soon as one of the two has greeted the
- * other.
+ * <p>It also stores the address that each node reports. A node that moved is found again as soon as either side greets the other.
  *
  * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate}} is answered by {@code {nodeId, address, bus, tls, clusterId,
  * consent, leaderId}}; {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Somebody who has dialled this node's cluster port: has to prove itself ({@link PeerFrames}) before anything it says is looked at. Who cannot is
- * named in the log, once, and hung up on. One event loop.
+ * The accepting side of the handshake on the cluster port ({@link PeerFrames}). The peer must authenticate before any of its
+ * messages is read. A peer that fails is logged once and disconnected. One event loop uses it.
  */
 final class InboundHandshake {
 

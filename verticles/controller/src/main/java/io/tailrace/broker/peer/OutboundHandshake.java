@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The dialling side's part of the handshake ({@link PeerFrames}) on one connection. One event loop. */
+/** The connecting side of the handshake between two nodes ({@link PeerFrames}). One event loop uses it. */
 final class OutboundHandshake {
 
     /** Where the handshake is after a frame. */

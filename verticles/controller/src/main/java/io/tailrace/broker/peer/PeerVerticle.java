@@ -33,10 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster port of this node: takes requests of other nodes, and makes them. One connection for each direction between two nodes, made when
- * first needed; it carries requests of any number, answered in any order.
+ * The cluster port of this node: it serves requests of other nodes and sends its own. Two nodes have one connection for each
+ * direction, opened when first needed. A connection carries any number of requests, answered in any order.
  *
- * <p>A failed connection fails what waits on it; the next request dials again. Nothing is ever repeated here: that is for who asks.
+ * <p>When a connection fails, its open requests fail, and the next request connects again. Retrying is up to the caller.
  */
 public final class PeerVerticle extends VerticleBase {
 

@@ -4,9 +4,9 @@ package io.tailrace.broker.quorum;
 import java.io.IOException;
 
 /**
- * How voters talk to each other: requests and answers as bytes. This is where a network comes in; a node alone has none.
+ * Carries requests and responses between the voters of the metadata log, as bytes. A single node has no transport.
  *
- * <p>Not to run over the event bus: consensus must not depend on what depends on it.
+ * <p>It must not use the event bus, because the event bus depends on consensus.
  */
 public interface PeerTransport extends AutoCloseable {
 

@@ -50,11 +50,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata log as a Raft group of Apache Ratis. A node alone is a group of one: the same files and the same code, so that voters can be
- * added later, but no port, no thread of a network, and an election that takes some 20 ms.
+ * The metadata log as a Raft group of Apache Ratis. A single node is a group of one, with the same files and code, so voters can
+ * be added later. It needs no port and no network thread, and its election takes about 20 ms.
  *
- * <p>The group's id is made of the cluster's: a voter of another cluster is a stranger, and a folder with another group in it is refused
- * rather than begun anew beside it.
+ * <p>The group id is derived from the cluster id. So voters of another cluster are not accepted, and a folder that contains
+ * another group is rejected.
  *
  * <pre>
  * dir/GROUP/current/   raft-meta (term, vote), raft-meta.kept (ours, of the last vote told), raft-meta.conf (voters), log_* (entries, each with a checksum)
@@ -62,8 +62,8 @@ import org.jspecify.annotations.Nullable;
  * dir/GROUP/in_use.lock
  * </pre>
  *
- * <p>An append is answered after Ratis has synced the entry (here) and a majority has. Ratis writes nothing for {@code kill -9} to tear that
- * it does not find and cut off at the next start.
+ * <p>An append completes when this node and a majority have synced the entry. After {@code kill -9}, Ratis finds and removes torn
+ * entries at the next start.
  */
 public final class RatisMetadataLog implements MetadataLog {
 

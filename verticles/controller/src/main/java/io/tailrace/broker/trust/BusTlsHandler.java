@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands before the event bus on a connection that somebody else has made. Who begins with TLS goes on with it, and has to show a node's certificate. Who does not is
- * let in only while there are nodes that cannot encrypt.
+ * Guards an incoming connection of the event bus. A peer that starts with TLS must present a node's certificate. A peer without
+ * TLS is admitted only while the cluster has nodes that cannot encrypt.
  */
 final class BusTlsHandler extends ByteToMessageDecoder {
 

@@ -22,7 +22,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** How this node encrypts what it says to other nodes, and whom it takes for one. Both sides of a connection show a certificate. */
+/**
+ * The TLS settings for connections between nodes, and the certificates that count as those of a node. Both sides of a connection
+ * present a certificate.
+ */
 public final class NodeTls {
 
     /** What is spoken between nodes. */

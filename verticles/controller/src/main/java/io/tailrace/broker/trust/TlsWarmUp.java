@@ -7,8 +7,8 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
 /**
- * A handshake of a node with itself. The first one of a JVM takes many times as long as those that follow, and other nodes wait for an answer only for so long. So it is
- * done before anybody waits; and a JVM that cannot do it says so at once.
+ * Runs a TLS handshake of the node with itself. A JVM's first handshake takes many times as long as later ones, and other nodes
+ * would time out. It also shows at once if the JVM cannot do the handshake.
  */
 final class TlsWarmUp {
 

@@ -10,8 +10,8 @@ import io.netty.util.AttributeKey;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stops taking connections from the system while too many of those taken wait for their event loop: they would pile up on the heap as long as
- * the loops are busy. In the system's queue ({@code socket.listen.backlog.size}) they cost nothing.
+ * Stops accepting connections while too many accepted ones wait for their event loop. They would fill the heap while the loops
+ * are busy; in the system's queue ({@code socket.listen.backlog.size}) they cost nothing.
  *
  * <p>Sits in the pipeline of a listening socket, and sees each connection when it has been accepted. Any thread.
  */
@@ -31,7 +31,7 @@ final class AcceptGate extends ChannelInboundHandlerAdapter {
         this.listening = listening;
     }
 
-    /** The event loop of {@code connection} has come to it; the first to tell so puts the gate in place. */
+    /** Reports that the event loop of {@code connection} has handled it. The first call installs the gate. */
     static void handled(Channel connection) {
         if (!settle(connection) && connection.parent() != null) {
             install(connection.parent());

@@ -7,7 +7,7 @@ import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** A listener that asks nobody who they are. */
+/** The authenticator of a listener that requires no login. */
 final class Anonymous implements ConnectionAuthenticator {
 
     static final Anonymous EVERYBODY = new Anonymous();

@@ -22,17 +22,20 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of a Kafka client, by a socket or within a WebSocket ({@link WebSocketBytes}): the host of the parts that assemble frames, start requests and order responses.
+ * One connection of a Kafka client, over a socket or a WebSocket ({@link WebSocketBytes}). It assembles frames, starts requests
+ * and writes their responses in order.
  *
- * <p>Sits in the Netty pipeline in the place of Vert.x's own handler, which would copy each buffer to the heap; within a WebSocket, before it, and
- * passes no bytes on to it. Vert.x still owns the socket's life: it opened it, and closes it when the listener is undeployed.
+ * <p>It replaces Vert.x's own handler in the Netty pipeline, which would copy each buffer to the heap. On a WebSocket it sits
+ * before that handler and passes no bytes on. Vert.x still opens the socket, and closes it when the listener is undeployed.
  *
- * <p><b>A turn.</b> Whatever happens (bytes, a finished handler, a writable socket, memory, the end of a throttle), {@link #turn} does the same
- * three things: write the responses whose turn it is, start requests while the bounds allow, decide whether to read on. Several requests
- * of a connection may be in hand at once; their handlers are called in the order of arrival, so that what they send to one shard arrives in order too.
+ * <p><b>A turn.</b> Every event calls {@link #turn}: new bytes, a finished handler, a writable socket, free memory, the end of a
+ * throttle. A turn writes finished responses, starts requests within the limits, and decides whether to keep reading. Several
+ * requests may be in flight. Their handlers are called in the order of arrival, so their messages reach a shard in that order
+ * too.
  *
- * <p><b>Bounds.</b> Requests in hand by count; request bytes, and what they become on the heap, by the node's budgets; responses by what the client has not taken. At each bound
- * reading stops, the client's TCP window closes, and nothing is dropped.
+ * <p><b>Limits.</b> The number of requests in flight is limited, and so is the size of responses that the client has not read.
+ * The node's budgets limit request bytes and their heap objects. At each limit reading stops and the client's TCP window closes;
+ * nothing is dropped.
  *
  * <p>Everything happens on the event loop of the connection.
  */
@@ -168,7 +171,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** It is read when its turn has come; told at once after it was taken. */
+    /** Delays the first read of a new connection. Called right after it was accepted. */
     void waitForTurn(long waitMs) {
         OpenConnection here = open;
         if (here != null && waitMs > 0) {
@@ -358,7 +361,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The bytes of a response; null for silence, and if nobody is there to read it. */
+    /** Encodes a response. Returns null if the request wants none or the connection is closing. */
     private @Nullable EncodedResponse encode(OpenConnection here, InFlightRequest request, ApiMessage response) {
         if (Responses.isNone(response)) {
             throttle(here, request, response);
@@ -478,7 +481,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             waiting.release();
             waiting = null;
         }
-        // Requests still with their handlers keep their memory until those are done; nobody will read the answers.
+        // Running requests keep their memory until their handlers finish. Their responses are dropped.
         endLongPolls();
         inFlight.abandon(request -> drop(here, request));
         here.outlet().close();

@@ -3,7 +3,7 @@ package io.tailrace.broker.net;
 
 import java.net.InetSocketAddress;
 
-/** Rates at which connections may come, and whatever else keeps some of them out. Any thread. */
+/** Decides whether and when a new connection is admitted, for example by connection rates. Safe from any thread. */
 @FunctionalInterface
 public interface ConnectionAdmission {
 

@@ -10,7 +10,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is at the other end of one connection. One instance per connection, used on its event loop only.
+ * Authenticates the client of one connection. Only the event loop of that connection uses it.
  *
  * <p>Until {@link #authenticated()} holds, the listener takes only ApiVersions and the two SASL APIs, one request at a time, in small frames.
  */
@@ -45,7 +45,7 @@ public interface ConnectionAuthenticator {
         /** @param session of TLS, null on a plain socket */
         ConnectionAuthenticator open(InetSocketAddress remote, @Nullable SSLSession session);
 
-        /** Asks nobody who they are. */
+        /** Admits every client without a login. */
         static Factory anonymous() {
             return (remote, session) -> Anonymous.EVERYBODY;
         }

@@ -4,7 +4,7 @@ package io.tailrace.broker.net;
 import java.util.Map;
 
 /**
- * How many connections, and for how long.
+ * Limits on the number of connections and on their timeouts.
  *
  * @param maxConnections of the node, over all listeners that share one {@link ConnectionCounts} ({@code max.connections})
  * @param maxPerIp from one address ({@code max.connections.per.ip})
@@ -39,7 +39,7 @@ public record ConnectionRules(
         return new ConnectionRules(10_000, Integer.MAX_VALUE, Map.of(), 600_000, 30_000, 10_000);
     }
 
-    /** How many connections a node with so much heap takes if nobody says otherwise. */
+    /** The default limit of connections for a node with this much heap. */
     public static int mostFor(long heapBytes) {
         return (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_SHARE / HEAP_BYTES);
     }

@@ -40,8 +40,8 @@ final class ConnectionServices {
     }
 
     /**
-     * How long a new connection waits for its turn, in milliseconds, or {@link ConnectionAdmission#REFUSED}; if it is not refused, {@link #closed}
-     * must be told of its end.
+     * Returns how long a new connection must wait, in milliseconds, or {@link ConnectionAdmission#REFUSED}. Call {@link #closed}
+     * when an admitted connection ends.
      */
     long admit(Channel connection, InetSocketAddress remote) {
         if (ports.descriptors().isTouchedBy(connection)) {
@@ -99,7 +99,7 @@ final class ConnectionServices {
         }
     }
 
-    /** A handler refused a request, or failed over it: one line with all that identifies the request, and where it failed if nobody can tell why. */
+    /** Logs a request that a handler rejected or failed on. Unexpected failures include their stack trace. */
     void failed(InFlightRequest request, Throwable failure) {
         ports.metrics().requestFailed(request.head().api());
         if (!mayLog()) {

@@ -7,9 +7,10 @@ import io.netty.channel.unix.UnixChannel;
 import java.lang.management.ManagementFactory;
 
 /**
- * Keeps the last file descriptors of the process from connections: a node that has none left can neither write to a log nor load a class.
+ * Rejects connections that would use the last file descriptors of the process. A node without free descriptors can neither write
+ * a log nor load a class.
  *
- * <p>The system gives a new socket the lowest number that is free. So its number tells how many descriptors are in use, whatever for.
+ * <p>The system gives a new socket the lowest free number, so that number shows how many descriptors are in use.
  *
  * @param limit descriptors that the process may have; {@link Integer#MAX_VALUE} if that is unknown
  */
@@ -26,7 +27,7 @@ public record DescriptorReserve(int limit) {
         return new DescriptorReserve(limit <= 0 || limit > Integer.MAX_VALUE ? Integer.MAX_VALUE : (int) limit);
     }
 
-    /** Whether {@code connection}, which has just been accepted, has a descriptor of the reserve. Only native transports tell the number. */
+    /** Whether the newly accepted {@code connection} uses a reserved descriptor. Only native transports expose the number. */
     public boolean isTouchedBy(Channel connection) {
         return connection instanceof UnixChannel socket
                 && isTouchedBy(socket.fd().intValue());

@@ -5,9 +5,7 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.record.internal.BaseRecords;
 
-/**
- * Writes nothing and releases the records it meets. The generated writers know where in a message records are; so nobody here needs to.
- */
+/** Writes nothing and releases all records in a message. It relies on the generated writers to find them. */
 final class DiscardingWriter implements Writable {
 
     @Override

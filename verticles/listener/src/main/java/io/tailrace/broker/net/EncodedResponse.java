@@ -78,7 +78,7 @@ final class EncodedResponse implements SliceSink {
         return (int) (out.writerIndex() + slicedBytes);
     }
 
-    /** Whether somebody wants to know when this has been written. */
+    /** Whether the response has records, which must be released after the write. */
     boolean hasRecords() {
         return records != null;
     }

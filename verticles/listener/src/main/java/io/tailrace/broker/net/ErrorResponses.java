@@ -11,12 +11,15 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
-/** The one place where an exception becomes an error code: of a handler that failed instead of answering. */
+/** Turns the exception of a failed handler into an error response. No other class does that. */
 final class ErrorResponses {
 
     private ErrorResponses() {}
 
-    /** The API's own error response; null where the request wants no response at all, so that only closing the connection tells the client. */
+    /**
+     * The API's own error response. Null if the request wants no response; closing the connection is then the only way to report
+     * the error.
+     */
     static @Nullable ApiMessage response(AbstractRequest request, Throwable failure) {
         Throwable told = toKafka(failure);
         AbstractResponse response = request.getErrorResponse(0, told);
@@ -39,7 +42,7 @@ final class ErrorResponses {
         return new UnknownServerException("the broker failed to answer; its log tells why");
     }
 
-    /** Whether the log need not tell more than one line: it is the environment, not a bug. */
+    /** Whether the environment caused the failure rather than a bug, so that one log line is enough. */
     static boolean isExpected(Throwable failure) {
         return !(toKafka(failure) instanceof UnknownServerException);
     }

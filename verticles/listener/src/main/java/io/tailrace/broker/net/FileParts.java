@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 
-/** How a part of a file goes to a socket. In no case is the file closed: it belongs to the log. */
+/** Sends a part of a file to a socket. It never closes the file, which belongs to the log. */
 @FunctionalInterface
 interface FileParts {
 
@@ -30,7 +30,7 @@ interface FileParts {
         };
     }
 
-    /** A region whose end does not close its file. */
+    /** A region that leaves its file open when it is released. */
     final class OpenFileRegion extends DefaultFileRegion {
 
         OpenFileRegion(FileChannel file, long position, long count) {

@@ -12,16 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Cuts the bytes of a connection into frames: an int32 length, then so many bytes.
  *
- * <p><b>No copies that matter.</b> A frame that lies whole in what one socket read brought is a slice of it. A frame that does not gets a buffer
- * of its own, contiguous because records are validated and written to disk in place; the socket then reads straight into that
- * buffer ({@link #target()}). What is copied is only the beginning that came along with earlier frames, and the end if it is too short
- * to be worth a read of its own.
+ * <p><b>Few copies.</b> A frame that arrives in one socket read is a slice of that read. Any other frame gets a buffer of its
+ * own, and the socket reads straight into it ({@link #target()}). The buffer is contiguous because records are validated and
+ * written to disk in place. Only the start of the frame is copied, and an end that is too short for a read of its own.
  *
- * <p><b>Nothing on credit.</b> The buffer has {@value #FIRST_BYTES} bytes until that much has arrived, {@value #SECOND_BYTES} from then on, and doubles
- * from there. So a length of 100 MiB costs its sender the bytes before it costs us the memory; a producer's ordinary batch of up to
- * 2 MiB is copied once, for its first {@value #FIRST_BYTES} bytes.
+ * <p><b>Memory follows the data.</b> The buffer starts with {@value #FIRST_BYTES} bytes, grows to {@value #SECOND_BYTES} when it
+ * is full, and then doubles. So a client must send 100 MiB before we allocate them. Of an ordinary batch of up to 2 MiB, only the
+ * first {@value #FIRST_BYTES} bytes are copied.
  *
- * <p>One event loop. Buffers given in are owned here, frames given out by the caller.
+ * <p>One event loop uses it. It owns the buffers that it is fed; the caller owns the frames that it returns.
  */
 public final class FrameAssembler {
 

@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
-/** The frames of one connection, paid for from the node's budget. One event loop. */
+/** Assembles the frames of one connection and charges their bytes to the node's {@link RequestBudget}. One event loop uses it. */
 final class FrameIntake {
 
     private final FrameAssembler frames;

@@ -10,7 +10,10 @@ import io.netty.util.UncheckedBooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tells Netty where to read to: into the frame that is being assembled, or into a small buffer of adaptive size. One event loop. */
+/**
+ * Chooses the buffer that Netty reads into: the frame that is being assembled, or a small buffer of adaptive size. One event loop
+ * uses it.
+ */
 public final class FrameReads implements RecvByteBufAllocator {
 
     /**

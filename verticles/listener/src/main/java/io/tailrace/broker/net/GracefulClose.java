@@ -8,11 +8,11 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
 
 /**
- * How a connection is ended politely when the node stops. One event loop.
+ * Decides when a connection may close while the node stops. One event loop uses it.
  *
- * <p>Producers are sent away with REQUEST_TIMED_OUT, which makes them wait a little and try again elsewhere; all else is answered as ever. A
- * connection may be closed in a moment without requests. Only one that is used to produce may have more on its way, and is listened to for
- * {@value #SILENCE_MS} ms first: less than producers wait before they try again.
+ * <p>Produce requests get REQUEST_TIMED_OUT, so producers wait a little and retry elsewhere. All other requests are answered as
+ * usual. A connection may close as soon as it has no open request. A producer may have more requests on their way, so its
+ * connection first waits for {@value #SILENCE_MS} ms of silence. That is shorter than a producer's retry backoff.
  */
 final class GracefulClose {
 
@@ -49,7 +49,7 @@ final class GracefulClose {
         return Future.failedFuture(STOPS);
     }
 
-    /** Whether this is {@link #refusal()}, which is nobody's fault. */
+    /** Whether this is {@link #refusal()}, which is no error. */
     @SuppressWarnings("ReferenceEquality")
     static boolean isRefusal(Throwable failure) {
         return failure == STOPS;

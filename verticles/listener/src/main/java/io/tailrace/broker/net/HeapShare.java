@@ -8,7 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
 /**
- * Pays for the objects of one connection's requests from the node's heap budget, before they are made. One event loop.
+ * Charges the objects of one connection's requests to the node's heap budget, before they are allocated. One event loop uses it.
  *
  * <p>The weights are upper bounds that {@code RequestWeightTest} measures over all APIs and versions.
  */
@@ -35,7 +35,7 @@ final class HeapShare implements GuardedReader.Meter {
     /** More than any client's ordinary requests take. */
     private static final long SMALL_BYTES = 256 * 1024;
 
-    /** Large requests leave this part of the heap budget, one in so many, to small ones: who asks for little does not queue behind them. */
+    /** One part in this many of the heap budget is reserved for small requests, so they do not queue behind large ones. */
     private static final int SPARE = 4;
 
     private final RequestBudget heap;

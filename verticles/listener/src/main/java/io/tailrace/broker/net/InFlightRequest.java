@@ -126,7 +126,7 @@ final class InFlightRequest {
         return bareToken;
     }
 
-    /** Whether only the end of the connection can tell the client what {@code response} says: a bare token has no place for an error. */
+    /** Whether the error in {@code response} can only be reported by closing the connection. A bare token has no error field. */
     boolean isToldByHangingUp(ApiMessage response) {
         return bareToken && ((SaslAuthenticateResponseData) response).errorCode() != Errors.NONE.code();
     }

@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One entry of {@code listeners}: takes Kafka connections and gives their requests to the registered APIs.
+ * One entry of {@code listeners}: accepts Kafka connections and passes their requests to the registered APIs.
  *
- * <p>One {@link ListenerVerticle} for each event loop; the connections are dealt out among them in turn, and everything of one connection
- * happens on one loop. Read on at {@link ClientConnection}.
+ * <p>It runs one {@link ListenerVerticle} for each event loop, and assigns connections to them in turn. A connection stays on its
+ * loop. Continue reading at {@link ClientConnection}.
  *
  * <p>Any thread.
  */

@@ -11,8 +11,8 @@ import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.internal.http.WebSocketInternal;
 
 /**
- * Kafka's protocol over the gateway's port: the stream of bytes that would go over a plain socket, in binary WebSocket messages. What becomes of
- * a connection, and what it may do, is the same as at a {@link KafkaListener}: it is the same {@link ClientConnection}.
+ * Kafka's protocol on the gateway's port, as a byte stream in binary WebSocket messages. These connections use the same
+ * {@link ClientConnection} and the same rules as those of a {@link KafkaListener}.
  */
 public final class KafkaWebSockets {
 

@@ -3,7 +3,7 @@ package io.tailrace.broker.net;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What a listener tells about its work. Called on event loops, for each request: implementations only count. */
+/** The metrics of a listener. Event loops call it for each request, so implementations must only count. */
 public interface ListenerMetrics {
 
     /** A connection was taken. */

@@ -45,7 +45,7 @@ public record ListenerPorts(
         return new ListenerPorts(memory, counts, descriptors, other, authenticators, throttle, metrics);
     }
 
-    /** The same for a listener that asks who connects. */
+    /** A copy with another authenticator. */
     public ListenerPorts with(ConnectionAuthenticator.Factory others) {
         return new ListenerPorts(memory, counts, descriptors, admission, others, throttle, metrics);
     }

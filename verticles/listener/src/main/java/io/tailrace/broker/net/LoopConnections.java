@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Kafka connections of one event loop, however they came: takes them in, looks at their deadlines, sees them out. */
+/** The Kafka connections of one event loop, from sockets and WebSockets. It admits them, checks their deadlines and closes them. */
 final class LoopConnections {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
@@ -43,7 +43,7 @@ final class LoopConnections {
 
     private long sweeps;
 
-    /** On the event loop of {@code context}, whose end is the end of its timer. */
+    /** Call this on the event loop of {@code context}. The timer ends with that context. */
     LoopConnections(Vertx vertx, Context context, ConnectionServices services) {
         this.vertx = vertx;
         this.context = context;

@@ -2,7 +2,7 @@
 package io.tailrace.broker.net;
 
 /**
- * What clients may make a node hold, by where it lies. One for all listeners of a node.
+ * The limits on memory that clients can make a node use. All listeners of a node share them.
  *
  * @param frames bytes of requests as they came, outside the heap ({@code queued.max.request.bytes})
  * @param heap what requests become when they are read, and their answers until they are written

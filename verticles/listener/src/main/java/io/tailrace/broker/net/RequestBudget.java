@@ -8,20 +8,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much memory of one kind the requests of a node take at once, over all its connections: their bytes ({@code
- * queued.max.request.bytes}), or their objects on the heap ({@link HeapShare}).
+ * Limits one kind of memory for all requests of a node: their bytes ({@code queued.max.request.bytes}), or their objects on the
+ * heap ({@link HeapShare}).
  *
- * <p>A frame that arrives in one piece is charged when it is there; reading stops afterwards, not before, so that the budget may be exceeded
- * by one socket read for each connection. Whatever grows asks before it does, and waits if there is no room.
+ * <p>A frame that arrives in one piece is charged afterwards, so each connection may exceed the budget by one socket read. A
+ * buffer that grows reserves its memory first, and waits if there is none.
  *
- * <p><b>No deadlock.</b> Were the budget full of half frames, none would ever become whole. So one owner at a time may overdraw: it gets
- * all the room that it needs, and gives the privilege back when it needs it no longer. The budget is therefore exceeded by at most
- * one frame more.
+ * <p><b>No deadlock.</b> If partial frames filled the budget, none of them could be completed. So one owner at a time may exceed
+ * it, until it needs no more. That exceeds the budget by at most one more frame.
  *
- * <p><b>Fairness.</b> Two queues, each in the order in which they came; who waits in the first is woken before the second, as soon as there
- * is what he waits for. Each one wakes the next.
+ * <p><b>Fairness.</b> There are two queues, each first in, first out. Urgent waiters are woken before the others, as soon as
+ * their memory is free. Each woken waiter wakes the next.
  *
- * <p>Any thread. The way taken while there is room is one atomic addition.
+ * <p>Safe from any thread. While there is room, a call costs one atomic addition.
  */
 public final class RequestBudget {
 
@@ -33,7 +32,7 @@ public final class RequestBudget {
     private volatile boolean waiting;
 
     /**
-     * Somebody who was refused.
+     * A connection that waits for memory.
      *
      * @param bytes what he needs, if he is not to overdraw
      * @param growing whether he may overdraw
@@ -62,7 +61,7 @@ public final class RequestBudget {
         return usedBytes.get();
     }
 
-    /** Whether somebody waits for room. */
+    /** Whether a connection waits for memory. */
     boolean isShort() {
         return waiting;
     }
@@ -119,7 +118,7 @@ public final class RequestBudget {
     /**
      * The same for something that was refused {@code bytes} when it wanted to grow.
      *
-     * @param urgent to be woken before those who are not
+     * @param urgent whether to wake it before other waiters
      */
     void awaitGrowth(boolean urgent, long bytes, Runnable resume) {
         await(urgent ? first : second, new Waiter(bytes, true, resume));
@@ -133,7 +132,10 @@ public final class RequestBudget {
         wakeNext();
     }
 
-    /** Wakes one, if there is what he waits for. To be called by whom was woken too, alive or dead, so that all get their turn. */
+    /**
+     * Wakes the next waiter if its memory is free. Every woken waiter calls this, even if its connection has closed, so that
+     * later waiters are woken.
+     */
     void wakeNext() {
         if (!waiting) {
             return;

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 
-/** From a frame to a handler's future. One event loop. */
+/** Parses a frame into a request and calls the handler of its API. One event loop uses it. */
 final class RequestDispatcher {
 
     /** What stands for the header of a token that came without one. */
@@ -61,8 +61,8 @@ final class RequestDispatcher {
      * one. Without a parsed request it is to be answered with {@link #refusal()}: ApiVersions of an unknown version.
      *
      * @throws NoRoomException there is not enough heap at the moment; nothing was taken, and the frame may be read again
-     * @throws MalformedFrameException it cannot be read, or is of an API that is not served, or of a version that does not exist: as with Kafka, that
-     *     costs the connection, for the client ignored what ApiVersions told it and there is no response whose form it would know
+     * @throws MalformedFrameException if the frame is unreadable, its API is not served or its version does not exist. As in
+     *     Kafka, the connection closes: the client ignored ApiVersions and could not read any response
      */
     InFlightRequest read(ByteBuf frame, ConnectionState connection) {
         heap.begin();

@@ -4,10 +4,10 @@ package io.tailrace.broker.net;
 import io.tailrace.protocol.FrameLimits;
 
 /**
- * How large requests may be, and how many may be in hand.
+ * Limits on the size of requests and on their number in flight.
  *
- * @param beforeAuthentication limits of a frame from somebody unknown
- * @param afterAuthentication limits of a frame from somebody known ({@code socket.request.max.bytes})
+ * @param beforeAuthentication limits of a frame before the client has logged in
+ * @param afterAuthentication limits of a frame after that ({@code socket.request.max.bytes})
  * @param inFlightCount requests of one connection that may be in hand at once, at least 1
  * @param queuedResponseBytes responses not yet taken by the socket, per connection, beyond which no further request is started
  */

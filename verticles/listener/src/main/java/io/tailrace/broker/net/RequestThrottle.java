@@ -6,14 +6,15 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Quotas, as KIP-219 has them: the response goes out at once and tells the throttle time, then the connection is not read for that long.
+ * Enforces quotas as in KIP-219. The response leaves at once with the throttle time, and the connection is not read for that
+ * long.
  */
 @FunctionalInterface
 public interface RequestThrottle {
 
     /**
-     * How long not to read the connection after this response, in milliseconds; 0 for not at all. Whoever returns more than 0 also sets the
-     * throttle time in {@code response}, where its version has one. A producer that wants no answer is held back as well.
+     * Returns how long the connection is not read after this response, in milliseconds, or 0. It also sets that time in
+     * {@code response} if the version has the field. Producers with acks=0 are throttled too.
      */
     int throttleMs(RequestContext context, ApiKeys api, ApiMessage response, Work work);
 

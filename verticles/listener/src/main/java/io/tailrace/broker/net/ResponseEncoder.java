@@ -14,7 +14,8 @@ import org.apache.kafka.common.requests.AbstractRequest;
 /**
  * Turns responses into frames: length, response header, body.
  *
- * <p>Everything but records goes into one pooled direct buffer of the right size; {@link SlicedRecords} stay where they are and are woven in.
+ * <p>Everything but records goes into one pooled direct buffer of the right size. {@link SlicedRecords} are not copied; they are
+ * sent between the parts of that buffer.
  */
 record ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemory memory) {
 
@@ -26,8 +27,8 @@ record ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemo
      *
      * <p>An answer that is larger than all that a node may hold becomes one that says so.
      *
-     * @throws IllegalStateException records did not have the size they told, or the request has no way to tell an error; the records have
-     *     been released
+     * @throws IllegalStateException if records did not have their declared size, or the request has no error response. The
+     *     records are released then
      */
     EncodedResponse encode(InFlightRequest request, ApiMessage body) {
         if (request.isBareToken()) {

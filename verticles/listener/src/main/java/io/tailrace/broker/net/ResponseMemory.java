@@ -9,10 +9,11 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Bytes of answers that clients have not taken yet, over all connections of a node. Records on their way by sendfile are none: they lie in files.
+ * Counts the bytes of responses that clients have not read yet, for all connections of a node. Records that go by sendfile do not
+ * count.
  *
- * <p>Above the <em>ample</em> mark, who has not taken his last answer gets no further one, and who takes nothing for a while is hung up on. Above
- * the bound nobody gets a further answer until those are gone.
+ * <p>Above the <em>ample</em> mark, a client gets no new response until it has read the last one. A client that reads nothing for
+ * a while is disconnected. Above the limit, no client gets a new response until memory is free again.
  *
  * <p>Any thread.
  */
@@ -21,7 +22,7 @@ public final class ResponseMemory {
     /** Request frames have a quarter of the direct memory by default; the log and the sockets need some too. */
     private static final int SHARE = 4;
 
-    /** APIs whose answers depend on what there is more than on what was asked, and on state that is not at hand when the request comes. */
+    /** APIs with a response size that depends on the cluster's state, which is unknown when the request arrives. */
     private static final Set<ApiKeys> LISTS = EnumSet.of(
             ApiKeys.DESCRIBE_GROUPS,
             ApiKeys.LIST_GROUPS,

@@ -9,11 +9,11 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
 
 /**
- * Writes encoded responses to a socket and knows how much it has not taken. One event loop.
+ * Writes encoded responses to a socket, and counts the bytes that the socket has not sent. One event loop uses it.
  *
- * <p>What it takes of memory is told to the node's {@link ResponseMemory} with each flush and each {@link #settle()}.
+ * <p>Each flush and each {@link #settle()} reports that memory to the node's {@link ResponseMemory}.
  *
- * <p>Netty counts what lies in memory, but a region of a file counts nothing there; so responses with records are counted here.
+ * <p>Netty does not count file regions, so this class counts responses with records itself.
  */
 final class ResponseOutlet {
 
@@ -94,7 +94,7 @@ final class ResponseOutlet {
         }
     }
 
-    /** Tells the node how much memory all this takes now. */
+    /** Reports the current memory use to the node. */
     void settle() {
         long now = heldBytes + pendingBytes();
         if (now != toldBytes) {

@@ -6,11 +6,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Puts responses back into the order of their requests: Kafka promises a connection answers in order, and handlers finish in any.
+ * Puts responses back into the order of their requests. Kafka's protocol promises that order, but handlers finish in any order.
  *
  * <p>Pure; one event loop.
  *
- * @param <R> a request in hand
+ * @param <R> a request in flight
  */
 final class ResponseQueue<R> {
 
@@ -35,7 +35,7 @@ final class ResponseQueue<R> {
         }
     }
 
-    /** Gives out all requests, finished or not: nobody will be answered any more. */
+    /** Removes all requests, finished or not, because the connection has closed. */
     void abandon(Consumer<R> out) {
         for (R head = inFlight.poll(); head != null; head = inFlight.poll()) {
             out.accept(head);

@@ -12,7 +12,7 @@ import java.util.Set;
 /**
  * How a listener encrypts.
  *
- * @param trusted whose certificates are believed; absent for those that the JVM believes
+ * @param trusted the trusted certificates; absent for the JVM's defaults
  * @param protocols versions of TLS
  * @param cipherSuites empty for what the JVM offers
  */

@@ -81,7 +81,7 @@ final class WebSocketBytes extends ChannelDuplexHandler {
         ChannelFuture unused = channel.write(message, promise);
     }
 
-    /** Says why, if the socket takes it at once; nobody is waited for. */
+    /** Sends the reason if the socket accepts it at once. It does not wait for the client. */
     @Override
     public void close(ChannelHandlerContext channel, ChannelPromise promise) {
         if (!ended) {

@@ -55,7 +55,7 @@ public final class ApiRegistry {
     /**
      * As above, for APIs that tie something to connections.
      *
-     * @param closings told the id of each connection that closed, on its event loop, after the last of its requests was started
+     * @param closings receives the id of each closed connection, on its event loop, after its last request was started
      */
     public static ApiRegistry of(
             List<? extends KafkaApi<?>> apis,
@@ -81,7 +81,7 @@ public final class ApiRegistry {
         return api != null && version >= api.lowestVersion() && version <= api.highestVersion();
     }
 
-    /** What ApiVersions tells, in the order of the keys. */
+    /** The APIs that ApiVersions lists, in the order of their keys. */
     ApiVersionCollection advertised() {
         ApiVersionCollection versions = new ApiVersionCollection(inKeyOrder.size());
         for (KafkaApi<?> api : inKeyOrder) {

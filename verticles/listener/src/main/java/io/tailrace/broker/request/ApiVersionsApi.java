@@ -95,7 +95,7 @@ public final class ApiVersionsApi implements KafkaApi<ApiVersionsRequestData> {
         SupportedFeatureKeyCollection keys =
                 new SupportedFeatureKeyCollection(known.supported().size());
         known.supported().forEach((name, range) -> {
-            // Clients before v4 fail on a lowest level of 0 (KIP-1022), so they are not told of such a feature.
+            // Clients before v4 fail on a lowest level of 0 (KIP-1022), so such features are left out for them.
             if (version >= 4 || range.lowest() > 0) {
                 keys.add(new SupportedFeatureKey()
                         .setName(name)

@@ -6,7 +6,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Decides whether somebody may do something. Every API and the gateway ask it; it answers at once, from memory, on any thread.
+ * Decides whether a principal may perform an operation. Every API and the gateway use it. It answers at once, from memory, on any
+ * thread.
  */
 @FunctionalInterface
 public interface Authorizer {
@@ -31,19 +32,19 @@ public interface Authorizer {
         return (principal, host, operation, type, resource) -> true;
     }
 
-    /** As {@link #allows(KafkaPrincipal, String, AclOperation, ResourceType, String)}, for who sent a request. */
+    /** As {@link #allows(KafkaPrincipal, String, AclOperation, ResourceType, String)}, for the sender of a request. */
     default boolean allows(RequestContext context, AclOperation operation, ResourceType type, String resource) {
         return allows(context.principal(), context.remote().getAddress().getHostAddress(), operation, type, resource);
     }
 
-    /** As {@link #allowsOnAny(KafkaPrincipal, String, AclOperation, ResourceType)}, for who sent a request. */
+    /** As {@link #allowsOnAny(KafkaPrincipal, String, AclOperation, ResourceType)}, for the sender of a request. */
     default boolean allowsOnAny(RequestContext context, AclOperation operation, ResourceType type) {
         return allowsOnAny(context.principal(), context.remote().getAddress().getHostAddress(), operation, type);
     }
 
     /**
-     * As {@link #allows(RequestContext, AclOperation, ResourceType, String)}, where a no refuses nothing: what somebody may not see is left out of a list, or another
-     * permission will do.
+     * As {@link #allows(RequestContext, AclOperation, ResourceType, String)}, where a denial rejects no request: it only filters
+     * a list, or another permission is enough.
      */
     default boolean has(RequestContext context, AclOperation operation, ResourceType type, String resource) {
         return allows(context.principal(), context.remote().getAddress().getHostAddress(), operation, type, resource);

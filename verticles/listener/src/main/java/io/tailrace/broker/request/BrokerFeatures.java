@@ -5,8 +5,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Feature levels as ApiVersions v3+ tells them (KIP-584). Clients act on finalised levels, not on API versions: {@code transaction.version} of
- * 2 or more switches them to the second transaction protocol (KIP-890).
+ * Feature levels as ApiVersions v3+ reports them (KIP-584). Clients act on finalised levels, not on API versions:
+ * {@code transaction.version} of 2 or more switches them to the second transaction protocol (KIP-890).
  *
  * @param supported what this node could do, by feature name
  * @param finalized the level the cluster has agreed on, by feature name

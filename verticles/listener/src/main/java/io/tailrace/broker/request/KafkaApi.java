@@ -6,12 +6,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * One Kafka API: what the broker does with one kind of request.
+ * The handler of one Kafka API: it turns one kind of request into its response.
  *
  * <p><b>Threading.</b> Called on the event loop of the connection; must return at once. The future may complete on any thread.
  *
- * <p><b>Buffers.</b> The request, and every byte slice inside it, is valid until the returned future completes; whoever needs bytes for
- * longer copies them. Slices are read-only for everyone but the partition log, which writes offsets into batch headers.
+ * <p><b>Buffers.</b> The request and its byte slices are valid until the returned future completes. A handler that needs them
+ * longer copies them. Only the partition log may change slices: it writes offsets into batch headers.
  *
  * <p><b>Errors.</b> An expected outcome (unknown topic, stale epoch, not authorised) is an error code in the response, never a failed future.
  * A failed future is a bug or a lost environment: the listener answers with the API's own error response and logs it once.
@@ -39,9 +39,9 @@ public interface KafkaApi<Q extends ApiMessage> {
     }
 
     /**
-     * About how much heap the answer takes, in bytes; an upper bound is wanted, at little cost. Asked on the event loop before {@link #handle},
-     * which is called when there is room for it. The default is right where an answer has a part for each part of its request and
-     * nothing else: that is paid for with the request. Whoever answers with more than it was asked with tells so here.
+     * A cheap upper bound of the heap that the response needs, in bytes. The event loop calls {@link #handle} only when that much
+     * is free. The default fits responses that have one part for each part of the request, because the request is charged for
+     * those. Override it if the response can be larger.
      */
     default long answerBytes(RequestContext context, Q request) {
         return 0;

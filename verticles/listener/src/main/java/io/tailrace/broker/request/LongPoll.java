@@ -4,8 +4,8 @@ package io.tailrace.broker.request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the listener tells a handler that waits on purpose, as a long poll does, to answer now with what there is: the client is gone, the
- * node stops, or memory is short.
+ * Lets the listener end a handler's long poll early, because the client is gone, the node stops, or memory is short. The handler
+ * then responds with what it has.
  *
  * <p>One for each request. Belongs to the event loop of its connection.
  */

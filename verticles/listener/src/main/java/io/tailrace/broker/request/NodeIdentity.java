@@ -2,9 +2,9 @@
 package io.tailrace.broker.request;
 
 /**
- * Who answers.
+ * The identity of this node.
  *
- * @param clusterId as Metadata tells it
+ * @param clusterId as in Metadata responses
  * @param nodeId this node
  */
 public record NodeIdentity(String clusterId, int nodeId) {}

@@ -6,7 +6,7 @@ import java.net.InetSocketAddress;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Who asked, how, and where.
+ * The client, connection and version of one request.
  *
  * @param connectionId unique in this process's life; for logs and for members tied to a connection
  * @param listener the name of the listener that took the connection, as in {@code listeners}
@@ -15,7 +15,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * @param dialled the address of ours that the client reached
  * @param receivedMs when the whole request had arrived, milliseconds since the epoch
  * @param context the Vert.x context of the connection
- * @param longPoll tells a handler that waits on purpose when to give up
+ * @param longPoll signals a waiting handler to respond now
  */
 public record RequestContext(
         long connectionId,

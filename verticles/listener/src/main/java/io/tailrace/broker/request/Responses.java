@@ -9,12 +9,12 @@ import java.util.Optional;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Responses that are no message. */
+/** The empty response, and the throttle time in responses. */
 public final class Responses {
 
     private static final ApiMessage NONE = new ApiVersionsResponseData();
 
-    /** How to tell the throttle time, by the response's class; absent for responses that have none. */
+    /** The setter of the throttle time, by response class; absent for responses that have none. */
     private static final ClassValue<Optional<MethodHandle>> THROTTLE_TIME = new ClassValue<>() {
         @Override
         protected Optional<MethodHandle> computeValue(Class<?> type) {
@@ -29,7 +29,7 @@ public final class Responses {
 
     private Responses() {}
 
-    /** Tells the client how long it will not be heard; nothing happens to a response that has no place for it. */
+    /** Sets the throttle time in a response, if it has that field. */
     public static void tellThrottleTime(ApiMessage response, int waitMs) {
         THROTTLE_TIME.get(response.getClass()).filter(any -> !isNone(response)).ifPresent(setter -> {
             try {

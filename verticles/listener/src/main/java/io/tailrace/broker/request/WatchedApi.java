@@ -5,10 +5,10 @@ import io.vertx.core.Future;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** An API of which somebody else hears what it was asked and what it answered. */
+/** Wraps an API and reports each request and its outcome to a {@link Watcher}. */
 public final class WatchedApi<Q extends ApiMessage> implements KafkaApi<Q> {
 
-    /** Who hears of it; called before the answer is given, on any thread, and must return at once. */
+    /** Observes requests. It is called on any thread before the response is sent, and must return at once. */
     public interface Watcher {
 
         void answered(RequestContext context, ApiMessage request, ApiMessage response);

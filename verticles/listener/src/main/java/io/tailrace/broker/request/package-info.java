@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The contract between the listener and what answers requests. Start reading at {@link io.tailrace.broker.request.KafkaApi}.
- */
+/** The interfaces between the listener and the request handlers. Start reading at {@link io.tailrace.broker.request.KafkaApi}. */
 @NullMarked
 package io.tailrace.broker.request;
 

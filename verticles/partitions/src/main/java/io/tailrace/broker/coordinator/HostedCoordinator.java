@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the machine of one partition: feeds it events, carries out its effects. On the context of its host.
+ * Runs the {@link PartitionCoordinator} of one partition: feeds it events and performs its effects, on the context of its host.
  *
  * @param <Q> requests
  * @param <A> answers

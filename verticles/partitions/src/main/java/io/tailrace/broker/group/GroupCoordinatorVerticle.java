@@ -28,8 +28,8 @@ import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard of the group coordinator, on an event loop: the partitions of {@code __consumer_offsets} that this node leads and whose number
- * falls to the shard.
+ * One shard of the group coordinator, on an event loop. It hosts its share of the {@code __consumer_offsets} partitions that this
+ * node leads.
  */
 public final class GroupCoordinatorVerticle extends VerticleBase {
 

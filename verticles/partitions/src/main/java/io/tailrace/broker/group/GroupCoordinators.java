@@ -24,7 +24,10 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** How handlers ask the group coordinators of this node. Safe from any thread; futures never fail and complete on the caller's context. */
+/**
+ * Sends requests from the handlers to the group coordinators of this node. Safe from any thread; futures never fail and complete
+ * on the caller's context.
+ */
 public final class GroupCoordinators {
 
     private static final Future<GroupReply> NOT_HERE =

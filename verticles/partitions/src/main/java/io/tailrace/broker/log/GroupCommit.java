@@ -20,12 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends turns: one write per partition, and one sync for all that was written while the last sync ran.
+ * Writes and syncs the batches of a shard: one write per partition and turn, and one sync for all writes made during the last
+ * sync.
  *
- * <p>A sync blocks a thread of its own, so that the shard goes on taking requests meanwhile; what those write is the next round. Where nobody
- * waits, and the disk is quick and had nothing to do, the shard's thread does it itself, once all answers of the turn have left: two threads waking each other
- * cost as much as the sync. One sync is out at a time. A sync that failed is never tried again: the kernel may have dropped the very pages (fsyncgate), so what it covered is
- * offline.
+ * <p>A sync runs on a thread of its own, so the shard keeps taking requests; their batches go into the next sync. If no request
+ * waits and the disk is fast and idle, the shard syncs on its own thread after sending its replies. Waking another thread would
+ * cost as much as that sync. One sync runs at a time. A failed sync is never retried, because the kernel may have dropped the
+ * pages (fsyncgate); its logs go offline.
  */
 final class GroupCommit {
 

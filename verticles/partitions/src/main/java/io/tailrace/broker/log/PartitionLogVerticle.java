@@ -37,11 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One shard: the partitions whose key hashes to it, on a thread of its own.
+ * One shard: a thread that owns the logs of all partitions that hash to it.
  *
- * <p><b>The turn.</b> A request is put in the queue; the first one schedules a turn behind whatever else has arrived. The turn takes all
- * that is queued by then: batches are staged, then written with one call per partition, then handed to the sync thread; answers leave
- * together at its end. The busier the shard, the larger its turns, and the less a request costs.
+ * <p><b>The turn.</b> Requests are queued, and the first one schedules a turn. The turn takes all queued requests: it stages
+ * their batches, writes them with one call per partition, and starts the sync. Replies leave together at its end. The busier the
+ * shard, the larger its turns, and the less a request costs.
  *
  * <p>Deploy with {@link #options}: a worker context with one thread. Files may block it; event loops never wait for it.
  */

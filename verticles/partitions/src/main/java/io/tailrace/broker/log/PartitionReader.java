@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads partitions for one fetch: first the verdict on each, then the records. */
+/** Reads the partitions of one fetch. It first checks each partition, then reads the records. */
 final class PartitionReader {
 
     /**

@@ -13,13 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetch requests of a shard.
+ * Handles the fetch requests of a shard.
  *
- * <p>A read is first looked over without reading anything: a consumer that keeps up is at the end of every partition, the common case, and is parked
- * for the price of a list entry per partition. Reading starts when the gate is open, or time is up.
+ * <p>A fetch is first checked without reading records. Usually the consumer is at the end of every partition, and the fetch is
+ * parked at the cost of one list entry per partition. Reading starts when enough bytes are available or the wait is over.
  *
- * <p>A follower in a session tells some positions, and those at which there is news for it count as told again. Where it has all there is, the position is kept
- * with the partition, which is then no part of this read.
+ * <p>A follower in a session sends only some positions; kept positions with new data count as sent again. If the follower has the
+ * whole log, the partition keeps its position and is left out of this read.
  */
 final class Reads {
 

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Copies what this node follows: one {@link LeaderFetcher} for each node that leads any of it. Follows the image: a fetcher whose partitions
- * changed hands is told to look at once.
+ * Replicates the partitions that this node follows, with one {@link LeaderFetcher} for each leader. When the cluster image
+ * changes a fetcher's partitions, that fetcher is woken at once.
  */
 public final class ReplicaFetcherVerticle extends VerticleBase {
 

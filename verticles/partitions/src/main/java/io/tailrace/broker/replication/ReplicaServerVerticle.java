@@ -41,16 +41,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the fetches of followers: one long poll over all log shards, then the records are read into memory that the socket takes them from, and
- * checked there. On a worker thread of its own, since that may touch the disk.
+ * Serves the fetches of followers. It runs one long poll over all log shards, then reads the records into memory, checks them and
+ * passes them to the socket. It has its own worker thread, since reading may touch the disk.
  *
  * <p><b>Bounds.</b> One fetch of a follower waits at a time: a second one releases the first. An answer holds {@link #MAX_BYTES}, or one batch.
  *
- * <p>Every batch is checked against its CRC before it leaves: what is corrupt here must not spread, so the follower is told that this log is
- * broken, and asks again until another node leads.
+ * <p>Every batch is checked against its CRC before it is sent, so corruption does not spread. The follower gets an error for a
+ * corrupt log, and retries until another node leads.
  *
- * <p>What is throttled ({@link ReplicationThrottle}) is asked for without records while there is nothing left of the rate, and the wait ends when
- * there is again.
+ * <p>While the rate of {@link ReplicationThrottle} is used up, throttled partitions are read without records. The wait ends when
+ * the rate allows more.
  */
 public final class ReplicaServerVerticle extends VerticleBase {
 

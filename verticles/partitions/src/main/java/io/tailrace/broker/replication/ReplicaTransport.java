@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Carries {@link ReplicaMessage}s between nodes. It may lose them, bring them late or twice; it never makes two of them into one. Flow is held
- * back by the asker, who has one fetch under way for each leader.
+ * Carries {@link ReplicaMessage}s between nodes. It may lose, delay or repeat them, but never merges two. The follower controls
+ * the flow: it has one fetch in flight for each leader.
  */
 public interface ReplicaTransport {
 

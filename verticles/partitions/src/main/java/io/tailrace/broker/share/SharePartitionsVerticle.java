@@ -26,8 +26,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What share groups read on this node, on an event loop: the groups whose ids fall to this shard, in the partitions that the node leads. A partition is
- * loaded when the first member asks for it, and left when the last one has gone.
+ * Serves one shard of the share groups, on an event loop, for the partitions that this node leads. A partition is loaded when the
+ * first member asks for it, and unloaded when the last one has left.
  */
 public final class SharePartitionsVerticle extends VerticleBase {
 

@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How others ask the coordinators that keep the state of share groups, wherever they are: those of other nodes by Kafka's own requests. Safe from
- * any thread; futures never fail and complete on the caller's context.
+ * Sends requests to the coordinators that keep the state of share groups. It reaches those on other nodes with Kafka's own
+ * requests. Safe from any thread; futures never fail and complete on the caller's context.
  */
 public final class ShareStates {
 

@@ -28,7 +28,10 @@ import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitio
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** How handlers ask transaction coordinators. Safe from any thread; futures never fail and complete on the caller's context. */
+/**
+ * Sends requests from the handlers to the transaction coordinators. Safe from any thread; futures never fail and complete on the
+ * caller's context.
+ */
 public final class TransactionCoordinators {
 
     /** The first version of AddPartitionsToTxn for nodes (KIP-890). */

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
-/** The transaction coordinators whose partitions belong to one log shard, on the thread of that shard. */
+/** Runs the transaction coordinators for the partitions of one log shard, on the thread of that shard. */
 final class TransactionShard {
 
     private final int shard;

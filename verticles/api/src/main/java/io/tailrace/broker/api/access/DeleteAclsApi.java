@@ -31,7 +31,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * DeleteAcls, key 31, versions 1 to 3 (KIP-140, KIP-290): takes away the rules that filters mean, and tells which they were.
+ * DeleteAcls, key 31, versions 1 to 3 (KIP-140, KIP-290): deletes the rules that match the filters, and returns them.
  *
  * @param hasRules whether rules count on this node
  */
@@ -67,7 +67,7 @@ public record DeleteAclsApi(ControllerClient controller, Authorizer authorizer, 
                         outcome -> refused(outcome, count)));
     }
 
-    /** Whether it names something that this node does not know: then nobody can say what it means. */
+    /** Whether the filter has a value that this node does not know, so that its meaning is unclear. */
     private static boolean isUnknown(DeleteAclsFilter asked) {
         return ResourceType.fromCode(asked.resourceTypeFilter()) == ResourceType.UNKNOWN
                 || PatternType.fromCode(asked.patternTypeFilter()) == PatternType.UNKNOWN

@@ -30,7 +30,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
 import org.jspecify.annotations.Nullable;
 
-/** DescribeClientQuotas, key 48, versions 0 and 1 (KIP-546): the quotas whose users, clients and addresses a filter means. */
+/** DescribeClientQuotas, key 48, versions 0 and 1 (KIP-546): the quotas of the users, clients and addresses that match a filter. */
 public record DescribeClientQuotasApi(MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DescribeClientQuotasRequestData> {
 

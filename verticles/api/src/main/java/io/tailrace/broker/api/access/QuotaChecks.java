@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 
-/** Whom a quota can be for, which there are, and what they can be: as with Kafka. */
+/** Validates the entities, names and values of quotas, as Kafka does. */
 final class QuotaChecks {
 
     private static final Set<String> OF_CLIENTS = Set.of(

@@ -10,7 +10,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * SaslHandshake, key 17, versions 0 and 1: chooses a mechanism. Told of here and answered by the listener, for it is about the connection ({@code ConnectionAuthenticator}).
+ * SaslHandshake, key 17, versions 0 and 1: chooses a mechanism. This class only advertises the API; the listener answers it
+ * ({@code ConnectionAuthenticator}).
  *
  * <p>After version 0 the tokens come as they are, not in SaslAuthenticate.
  */

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** All the APIs by which a cluster is looked at and administered, in the order of their keys. */
+/** Creates the handlers for describing and administering a cluster, in the order of their keys. */
 public final class AdminApis {
 
     private AdminApis() {}

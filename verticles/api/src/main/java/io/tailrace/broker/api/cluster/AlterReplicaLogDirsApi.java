@@ -28,8 +28,9 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * AlterReplicaLogDirs, key 34, versions 1 and 2 (KIP-113): has replicas of this node move to other log directories. The response comes when the moves are
- * accepted; DescribeLogDirs tells how far they are. A replica that is not here is REPLICA_NOT_AVAILABLE; if it comes, it is made in that directory.
+ * AlterReplicaLogDirs, key 34, versions 1 and 2 (KIP-113): moves replicas of this node to other log directories. The response
+ * leaves when the moves are accepted; DescribeLogDirs shows their progress. A replica that is not here gets
+ * REPLICA_NOT_AVAILABLE, and is created in that directory if it comes later.
  */
 public record AlterReplicaLogDirsApi(Bus bus, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<AlterReplicaLogDirsRequestData> {

@@ -106,7 +106,7 @@ public record DescribeLogDirsApi(Bus bus, MetadataView metadata, int nodeId, Aut
         }
     }
 
-    /** A partition has no log before its first use, and so no directory: it is told as an empty one, in the first directory. */
+    /** A partition has no log before its first use. It is listed as empty, in the first directory. */
     private void addUnused(
             DescribeLogDirsResult directory,
             Map<List<String>, DescribeLogDirsTopic> topics,

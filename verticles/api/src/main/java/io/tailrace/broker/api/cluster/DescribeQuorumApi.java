@@ -26,7 +26,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * DescribeQuorum (key 55, versions 0-2): who keeps the metadata log, who leads, and how far each has got.
+ * DescribeQuorum (key 55, versions 0-2): the nodes that keep the metadata log, their leader, and the position of each.
  *
  * <p>Kafka's clients ask it of partition 0 of {@code __cluster_metadata}; there is no such topic here, but a Raft group that stands for it:
  * its term is the leader epoch and its commit index the high watermark. v1 adds times of contact, v2 (KIP-853) directories, the nodes' listeners

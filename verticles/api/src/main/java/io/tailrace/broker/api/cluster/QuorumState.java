@@ -28,7 +28,7 @@ public record QuorumState(int leaderId, int term, long endIndex, List<Member> vo
      */
     public record Member(int nodeId, Uuid directory, long endIndex, long lastContactMs) {}
 
-    /** What the metadata log tells of itself. A directory's id that is not one of Kafka's is told as unknown. */
+    /** Converts the metadata log's own view. A directory id that is not in Kafka's format is reported as unknown. */
     public static QuorumState of(QuorumView view, long nowMs) {
         return new QuorumState(
                 view.leaderId(),

@@ -28,8 +28,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * UpdateFeatures (key 57, versions 0-2; KIP-584): raises or lowers the levels of the cluster's features, all or none.
  *
- * <p>v0 has a flag for downgrades and no dry run; v1 says how safe a downgrade must be; v2 (KIP-1022) tells one outcome for all, of which the
- * text names the feature that is to blame.
+ * <p>v0 has a flag for downgrades and no dry run. v1 says how safe a downgrade must be. v2 (KIP-1022) returns one outcome for all
+ * features, and its message names the one that failed.
  */
 public record UpdateFeaturesApi(ControllerClient controller, Authorizer authorizer)
         implements KafkaApi<UpdateFeaturesRequestData> {

@@ -15,7 +15,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What AddRaftVoter and RemoveRaftVoter have in common: who may ask, and that it is asked of the right cluster. */
+/** The checks that AddRaftVoter and RemoveRaftVoter share: authorization and the cluster id. */
 record VoteRequests(MetadataView metadata, ControllerClient controller, Authorizer authorizer) {
 
     /**

@@ -8,7 +8,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The kinds of resource that have configuration, and who may see or change it. */
+/** The kinds of resource that have settings, and the permissions to read or change them. */
 final class ConfigResources {
 
     private ConfigResources() {}

@@ -55,7 +55,7 @@ public record DescribeConfigsApi(
         return ApiKeys.DESCRIBE_CONFIGS;
     }
 
-    /** A resource while the answer is built: asked for, told, and remembered as told. */
+    /** The heap for one resource while the response is built: its request, its result, and its entry among the described ones. */
     private static final long RESOURCE_BYTES = 200;
 
     /** A key with its value, its source and a synonym or two. */
@@ -64,7 +64,7 @@ public record DescribeConfigsApi(
     /** The place of a key in the list of a resource that is configured as no other is. */
     private static final long PLACE_BYTES = 16;
 
-    /** Topics and groups that are configured alike share what is told of them, and so cost little more than their names. */
+    /** Topics and groups with equal settings share their entries, and so cost little more than their names. */
     @Override
     public long answerBytes(RequestContext context, DescribeConfigsRequestData request) {
         ClusterImage image = metadata.image();

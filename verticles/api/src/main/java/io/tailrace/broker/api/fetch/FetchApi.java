@@ -36,15 +36,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fetch, key 1, versions 4 to 18.
  *
- * <p>Long poll: the answer comes when {@code minBytes} are there over all partitions, an error has to be told, or {@code maxWaitMs} is over.
- * The first batch comes whole even if it is larger than asked for (KIP-74); a batch that merely contains the offset is sent from its
- * beginning. Sessions from 7 on (KIP-227), leader epochs from 9 (KIP-320), divergence from 12 (KIP-595), topic ids from 13 (KIP-516), the
- * current leader's address from 16 (KIP-951). Committed readers get the aborted transactions, sorted by first offset; others none.
+ * <p>Long poll: the response leaves when all partitions together have {@code minBytes}, an error occurs, or {@code maxWaitMs} has
+ * passed. The first batch is sent whole even if it exceeds the requested size (KIP-74), and from its beginning even if the offset
+ * is in its middle. Version 7 adds sessions (KIP-227), 9 leader epochs (KIP-320), 12 divergence (KIP-595), 13 topic ids
+ * (KIP-516), 16 the current leader's address (KIP-951). Only read_committed consumers get the aborted transactions, sorted by
+ * first offset.
  *
- * <p>Records come as they are stored, with zstd in every version: clients may know it though they ask in an old one. Followers do not fetch here: who claims to be one is not authorised.
+ * <p>Records are sent as they are stored, with zstd in every version, since clients may support it in an old one. Followers do
+ * not use this API: a request from a replica is rejected as not authorised.
  *
- * <p>From 11 on (KIP-392) a consumer that names its rack is sent to an in-sync replica there, if the operator chose so, at once and without
- * records; a replica that follows answers it with what it knows to be committed. A node that is asked for more than it has lets the reader wait.
+ * <p>From version 11 (KIP-392), if the operator enabled it, a consumer that names its rack is redirected to an in-sync replica
+ * there, at once and without records. A follower serves the records that it knows to be committed. A request for records that a
+ * node does not have yet waits.
  *
  * @param maxBytes most bytes of one answer ({@code fetch.max.bytes})
  * @param sendingNode this node, if it sends consumers to replicas in their rack
@@ -141,7 +144,7 @@ public record FetchApi(
             return replicas.length == 0 ? -1 : replicas[position];
         }
 
-        /** Who is sent away gets no records here, unless the position is wrong anyway. */
+        /** A redirected consumer gets no records here. An error for a wrong position is kept. */
         Read.Result[] apply(Read.Result[] found) {
             for (int i = 0; i < replicas.length; i++) {
                 Read.Result result = found[i];

@@ -49,7 +49,7 @@ public final class FetchPlan {
         return positions;
     }
 
-    /** Which of the results belong into the response, one flag per position; notes them as told. */
+    /** Returns for each result whether it belongs in the response, and notes those as sent. */
     public boolean[] told(Read.Result[] results) {
         boolean[] told = new boolean[results.length];
         List<ReaderPosition> gaveData = new ArrayList<>();

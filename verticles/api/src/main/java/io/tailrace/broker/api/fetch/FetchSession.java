@@ -12,8 +12,8 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
 
 /**
- * What one reader fetches from this node, kept between its requests (KIP-227). It has at most one request in flight; the lock is for those who
- * do not keep to that.
+ * The fetch session of one consumer (KIP-227). A consumer has at most one request in flight; the lock guards against clients that
+ * send more.
  */
 final class FetchSession {
 

@@ -15,12 +15,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The incremental fetch sessions of a node (KIP-227), bounded. A reader opens one with epoch 0, goes on with 1, 2, ..., and closes it with -1;
- * it then names only what changed, and is told only what changed.
+ * The incremental fetch sessions of a node (KIP-227). A consumer opens one with epoch 0, continues with 1, 2, ..., and closes it
+ * with -1. Requests and responses in a session contain only the partitions that changed.
  *
- * <p>Their memory is bounded too, by their partitions. When all slots are taken, a new session takes the one that was not used for two minutes or, failing that, one with fewer partitions than
- * its own: sessions save the more the larger they are. Whoever gets none fetches as before, and whoever lost his learns it by
- * FETCH_SESSION_ID_NOT_FOUND, and starts with a full fetch: nothing is skipped.
+ * <p>The number of sessions and of their partitions is limited. When all slots are taken, a new session replaces one that was
+ * unused for two minutes, or else a smaller one: large sessions save the most. A consumer without a session uses full fetches.
+ * One that has lost its session gets FETCH_SESSION_ID_NOT_FOUND and starts with a full fetch, so it skips nothing.
  *
  * <p>Safe from any thread.
  */
@@ -42,8 +42,9 @@ public final class FetchSessions {
 
     /**
      * @param slots most sessions at once; 0 for none
-     * @param mostPartitions of all sessions together; who would exceed it gets no session, or loses the one he has
-     * @param ids random numbers for new sessions: nobody shall guess another's
+     * @param mostPartitions the limit for all sessions together; a consumer that would exceed it gets no session, or loses its
+     *     session
+     * @param ids random numbers for new sessions, so that clients cannot guess each other's ids
      */
     public FetchSessions(int slots, long mostPartitions, IntSupplier ids) {
         this.slots = slots;

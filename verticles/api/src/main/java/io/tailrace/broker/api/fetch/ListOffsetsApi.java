@@ -32,12 +32,13 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * ListOffsets, key 2, versions 1 to 11.
  *
- * <p>By timestamp: the first record at or after it, in offset order. Special timestamps: -1 the end (the last stable offset for committed
- * readers), -2 the start, -3 the record with the greatest timestamp (from 7, KIP-734), -4 the start of what is local, the same as -2 here
- * (from 8, KIP-405), -5 the end of what is tiered (from 9) and -6 the start of what is still to be tiered (from 11): nothing is tiered, both
- * answer with -1. A special timestamp that the version does not know is UNSUPPORTED_VERSION. A partition named twice is INVALID_REQUEST.
- * Leader epochs are checked from 4 on (KIP-320). A new leader that does not know yet how far its predecessor has told answers anything but the
- * start with OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is not needed: nothing waits for a remote store.
+ * <p>By timestamp: the first record at or after it, in offset order. Special timestamps: -1 the end (the last stable offset for
+ * committed readers), -2 the start, -3 the record with the greatest timestamp (from 7, KIP-734), -4 the local start, which equals
+ * -2 here (from 8, KIP-405). Nothing is tiered, so -5 (the tiered end, from 9) and -6 (the start of pending uploads, from 11)
+ * return -1. A special timestamp that the version does not know is UNSUPPORTED_VERSION. A partition named twice is
+ * INVALID_REQUEST. Leader epochs are checked from 4 on (KIP-320). Until a new leader knows its high watermark, it answers only
+ * for the start; all else gets OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is
+ * not needed: nothing waits for a remote store.
  */
 public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<ListOffsetsRequestData> {

@@ -7,7 +7,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Where a reader stands in one partition and, within a session, what it was told last. */
+/** A consumer's position in one partition and, in a session, the offsets of its last response. */
 public final class ReaderPosition {
 
     private final FetchTarget target;
@@ -47,8 +47,8 @@ public final class ReaderPosition {
     }
 
     /**
-     * Whether an incremental response has to name this partition; notes what it tells. After an error the next answer is always told, so that
-     * the reader learns that it is over.
+     * Whether an incremental response must include this partition; notes what is sent. The first result after an error is always
+     * included, so the consumer sees that the error is over.
      */
     boolean isNews(Read.Result result) {
         boolean news = !result.records().isEmpty()

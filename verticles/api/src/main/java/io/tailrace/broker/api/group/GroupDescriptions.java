@@ -16,8 +16,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * What is alike in describing groups of every kind: who may, asking each group's coordinator, one description for each id in order, and what
- * the caller may do to a group.
+ * The steps that all APIs for describing groups share. It checks authorization, asks each coordinator, orders the descriptions,
+ * and adds the authorised operations.
  */
 public record GroupDescriptions(GroupCoordinators groups, Authorizer authorizer) {
 

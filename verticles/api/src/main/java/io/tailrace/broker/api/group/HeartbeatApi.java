@@ -18,8 +18,8 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * Heartbeat, key 12, versions 0 to 4.
  *
- * <p>Keeps a member's session alive and tells it of a rebalance (REBALANCE_IN_PROGRESS). While the coordinator loads, the answer is NONE, as
- * in Kafka: the member may be well, and an error would make it rejoin. Static members from version 3 on.
+ * <p>Keeps a member's session alive and reports a rebalance (REBALANCE_IN_PROGRESS). While the coordinator loads, the response is
+ * NONE, as in Kafka, because an error would make a healthy member rejoin. Version 3 adds static members.
  */
 public record HeartbeatApi(GroupCoordinators groups, MemberConnections connections, Authorizer authorizer)
         implements KafkaApi<HeartbeatRequestData> {

@@ -26,9 +26,10 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * ListGroups, key 16, versions 0 to 5.
  *
- * <p>The groups that this node coordinates; clients ask every node. States and their filter from version 4 (KIP-518), types and theirs from
- * version 5 on (KIP-848), both without regard to case. While one of the partitions loads, the answer is COORDINATOR_LOAD_IN_PROGRESS rather
- * than a part of the list. Who may not describe the cluster sees the groups that it may describe.
+ * <p>Lists the groups that this node coordinates; clients ask every node. Version 4 adds states and their filter (KIP-518),
+ * version 5 types and theirs (KIP-848); both filters ignore case. While a partition loads, the response is
+ * COORDINATOR_LOAD_IN_PROGRESS rather than a partial list. A client without DESCRIBE on the cluster sees the groups that it may
+ * describe.
  */
 public record ListGroupsApi(GroupCoordinators groups, Authorizer authorizer)
         implements KafkaApi<ListGroupsRequestData> {
@@ -76,7 +77,8 @@ public record ListGroupsApi(GroupCoordinators groups, Authorizer authorizer)
                                 .setGroupId(group.groupId())
                                 .setProtocolType(group.protocolType())
                                 .setGroupState(group.state())
-                                // Kafka's coordinator tells it in small letters; clients print it otherwise.
+                                // Kafka's coordinator returns it in lower case; clients change the case when they print
+                                // it.
                                 .setGroupType(group.type().toLowerCase(Locale.ROOT)));
             }
         }

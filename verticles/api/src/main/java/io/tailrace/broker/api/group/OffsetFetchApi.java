@@ -38,11 +38,11 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * OffsetFetch, key 9, versions 1 to 10.
  *
- * <p>A partition without a commit has offset -1 and no error. Null topics (2 on) ask for all; of those, topics that the sender may not see
- * are left out in silence. {@code require_stable} (7 on, KIP-447) gives UNSTABLE_OFFSET_COMMIT where an open transaction has staged an
- * offset. Batches of groups from version 8 on (KIP-709), KIP-848 members from 9, topic ids from 10 on. Offsets are never answered from a
- * coordinator that is still loading: that is COORDINATOR_LOAD_IN_PROGRESS, or a consumer would begin anew. Nor from one that is cut off from the
- * controller, and may coordinate no more: that is NOT_COORDINATOR. What was committed in an earlier topic of the same name is not told.
+ * <p>A partition without a commit has offset -1 and no error. Null topics (2 on) ask for all that the client may see.
+ * {@code require_stable} (7 on, KIP-447) gives UNSTABLE_OFFSET_COMMIT where an open transaction has staged an offset. Batches of
+ * groups from version 8 on (KIP-709), KIP-848 members from 9, topic ids from 10 on. A loading coordinator returns
+ * COORDINATOR_LOAD_IN_PROGRESS, because a consumer without offsets would start over. One that is cut off from the controller may
+ * have been replaced, and returns NOT_COORDINATOR. Offsets of an earlier topic with the same name are not returned.
  *
  * @param inTouch whether the controller has heard of this node just now; else another may coordinate what this one does, and know of later commits
  */

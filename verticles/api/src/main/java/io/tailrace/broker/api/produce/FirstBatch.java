@@ -37,7 +37,7 @@ final class FirstBatch {
                 && (batches.getShort(batches.position() + ATTRIBUTES_AT) & TRANSACTIONAL_MASK) != 0;
     }
 
-    /** Who sent it and with which sequence, as the producer says; nobody if it is part of no transaction. */
+    /** The producer id, epoch and sequence from the header; all -1 if the batch is not transactional. */
     static BeginVerification.Part producer(PartitionKey partition, ByteBuffer batches) {
         int at = batches.position();
         return batches.remaining() < BASE_SEQUENCE_AT + Integer.BYTES || !isTransactional(batches)

@@ -17,7 +17,7 @@ final class JoinedPartitions {
 
     private record Transaction(short epoch, Set<PartitionKey> partitions) {}
 
-    /** Who has written last comes last. */
+    /** In order of use: the producer that wrote last comes last. */
     private final LinkedHashMap<Long, Transaction> byProducer = new LinkedHashMap<>(16, 0.75f, true);
 
     private final int most;

@@ -38,16 +38,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Produce, key 0, versions 3 to 13; versions 0 to 2 are advertised for old librdkafka and refused (KAFKA-18659).
  *
- * <p>Each partition succeeds or fails alone. Versions up to 12 name topics, 13 has topic ids (KIP-516). From 8 on the records at fault are
- * told (KIP-467), from 10 on the current leader (KIP-951). acks=0 gets no response; if a partition is refused, the handler fails and the listener
- * closes the connection, the one sign that makes such a client ask for metadata. Other values than 0, 1 and -1 are INVALID_REQUIRED_ACKS. zstd needs version 7 (KIP-110). Internal topics are written by coordinators only.
+ * <p>Each partition succeeds or fails alone. Version 7 adds zstd (KIP-110), 8 errors for single records (KIP-467), 10 the current
+ * leader (KIP-951), 13 topic ids in place of names (KIP-516). With acks=0 there is no response. If a partition is rejected then,
+ * the listener closes the connection, which makes the client refresh its metadata. Values of acks other than 0, 1 and -1 get
+ * INVALID_REQUIRED_ACKS. Only coordinators may write internal topics.
  *
  * <p>The bytes of the batches are not copied. They are read as a consumer would ({@link RecordCheck}), unless the topic has {@code records.check.enable=false};
  * all else is checked by the partition log.
  *
- * <p>With a transactional id, the first batch of a transaction in a partition is taken when the coordinator knows that the partition belongs to it (KIP-890).
- * From version 12 on this node tells it so. Before, the producer has to have done that: else TRANSACTION_ABORTABLE, before version 11 INVALID_TXN_STATE. A
- * transactional batch without an id is refused as not authorised, as Kafka does.
+ * <p>The first batch of a transaction in a partition is accepted only when the coordinator knows that the partition belongs to
+ * the transaction (KIP-890). From version 12 this node adds the partition. Older producers must have added it, or they get
+ * TRANSACTION_ABORTABLE (before version 11, INVALID_TXN_STATE). As in Kafka, a transactional batch without a transactional id is
+ * rejected as not authorised.
  */
 public final class ProduceApi implements KafkaApi<ProduceRequestData> {
 
@@ -123,7 +125,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
                 .mapEmpty();
     }
 
-    /** As Kafka's leaders tell it: what will pass is NOT_ENOUGH_REPLICAS, on which every client asks again. */
+    /** Like Kafka, answers temporary errors with NOT_ENOUGH_REPLICAS, which clients retry. */
     private static Errors unconfirmed(short version, Errors error) {
         return switch (error) {
             case CONCURRENT_TRANSACTIONS ->
@@ -196,7 +198,10 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         }
     }
 
-    /** What is wrong with all of the request. A transactional batch without an id would open a transaction that nobody could end. */
+    /**
+     * The error for the whole request, or NONE. A transactional batch without an id would open a transaction that no coordinator
+     * could end.
+     */
     private Errors requestError(RequestContext context, ProduceRequestData request) {
         String id = request.transactionalId();
         boolean allowed = id == null
@@ -236,7 +241,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         return WRITTEN_BY_COORDINATORS.contains(name) ? Errors.INVALID_TOPIC_EXCEPTION : Errors.NONE;
     }
 
-    /** What can be seen from outside: a producer sends one batch for a partition, and no zstd to those who may not know it. */
+    /** Checks what the header shows: a producer sends one batch for each partition, and zstd only in versions that support it. */
     private static Errors batchError(short version, ByteBuffer batches) {
         int codec = FirstBatch.codec(batches);
         if (FirstBatch.isFollowed(batches)) {

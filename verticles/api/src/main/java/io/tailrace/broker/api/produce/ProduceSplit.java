@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMes
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The parts of one produce request by shard, each with the answer that its result goes into. */
+/** Splits one produce request by shard, checks and sends the parts, and writes their results into the response. */
 final class ProduceSplit {
 
     /** Makes sure with the coordinator that partitions belong to the ongoing transaction of a producer. */
@@ -128,8 +128,8 @@ final class ProduceSplit {
     }
 
     /**
-     * Has the partitions join the transaction that the batches are of, which has an epoch of its own. Batches whose partition is not let in are refused, and not sent
-     * any more.
+     * Adds the partitions to the batches' transaction, which has an epoch of its own. If the coordinator rejects a partition, its
+     * batches are rejected and not sent.
      */
     Future<?> join(JoinedPartitions joined, Coordinator coordinator) {
         BeginVerification.Part producer = null;
@@ -186,8 +186,8 @@ final class ProduceSplit {
     }
 
     /**
-     * Has batches that would be the first of a transaction in their partition verified (KIP-890), where transactions share the producer's epoch. Those whose
-     * transaction is not ongoing are refused, and not sent any more. One round trip to the shard where the transaction is known already.
+     * Verifies the first batch of a transaction in each partition (KIP-890), where transactions share the producer's epoch.
+     * Batches without an ongoing transaction are rejected and not sent. A known transaction costs one round trip to the shard.
      */
     Future<?> verify(Bus bus, Coordinator coordinator) {
         return split.askEach(shard -> {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Whether consumers could read what a producer sent.
  *
- * <p>It is found out before the batch comes to its shard, whose thread is everybody's: on the connection's event loop if that is the work of some microseconds,
- * else on a worker. Requests of one connection go on in their order all the same. Any thread.
+ * <p>The check runs before the batch reaches its shard, which all producers share. It runs on the connection's event loop if it
+ * takes microseconds, else on a worker. Requests of one connection keep their order. Safe from any thread.
  */
 final class RecordCheck {
 
@@ -36,7 +36,7 @@ final class RecordCheck {
     /** Held while a larger one is read: one at a time is in memory, however many workers read. */
     private static final Object LARGE_BLOCK = new Object();
 
-    /** Readers that nobody uses just now; as many as there were threads at once. */
+    /** Idle readers; at most as many as there were concurrent threads. */
     private final Queue<RecordReader> idle = new ConcurrentLinkedQueue<>();
 
     /** What it takes to read a batch, as a share of what an event loop may do for a request. */
@@ -49,7 +49,7 @@ final class RecordCheck {
     /**
      * Reads a batch, up to so many decompressed bytes.
      *
-     * @return null if there is no whole batch, or one that a bit has changed in: its log tells that
+     * @return null if the batch is incomplete or corrupt; the log reports that
      */
     @Nullable
     Outcome read(ByteBuffer batches, long mostBytes) {

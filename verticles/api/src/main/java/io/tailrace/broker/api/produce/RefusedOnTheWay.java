@@ -6,8 +6,8 @@ import io.tailrace.log.producer.RefusedBatches;
 import java.nio.ByteBuffer;
 
 /**
- * Batches that were refused before they came to the shard of their partition, which then has to be told of those behind them: this node did not know the topic
- * yet, or the shard could not be reached. Any thread.
+ * Remembers batches that were rejected before they reached their shard, because the topic was still unknown or the shard
+ * unreachable. The shard must know when a later batch has overtaken one. Safe from any thread.
  */
 final class RefusedOnTheWay {
 

@@ -20,7 +20,7 @@ import org.apache.kafka.common.message.InitializeShareGroupStateResponseData.Par
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** InitializeShareGroupState, key 83, version 0: a share group is to read partitions that it has not read before, or anew. For nodes. */
+/** InitializeShareGroupState, key 83, version 0: sets the start of a share group in new partitions, or resets it. For nodes. */
 public record InitializeShareGroupStateApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<InitializeShareGroupStateRequestData> {
 

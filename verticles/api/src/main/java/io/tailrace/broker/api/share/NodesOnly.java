@@ -14,7 +14,7 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** Brings one request about the state of share groups to the coordinator on this node, if whoever sent it may act for the cluster. */
+/** Passes one request about the state of share groups to this node's coordinator, if the sender has CLUSTER_ACTION. */
 final class NodesOnly {
 
     private final ShareStates states;

@@ -41,8 +41,9 @@ import org.jspecify.annotations.Nullable;
  * ShareFetch, key 78, versions 1 and 2 (KIP-932, KIP-1206, KIP-1222): a member of a share group says what became of the records that it has, and gets
  * others.
  *
- * <p>The response has whole batches, and tells which of their records the member may take. It comes as soon as there is {@code minBytes} to read, or when
- * {@code maxWaitMs} is over. A request that renews locks fetches nothing, so that its response does not wait.
+ * <p>The response has whole batches, and lists the records that the member has acquired. It leaves as soon as there is
+ * {@code minBytes} to read, or after {@code maxWaitMs}. A request that renews locks fetches nothing, so that its response does
+ * not wait.
  *
  * <p>A partition that is new to the session is in the response also if it has no records.
  *
@@ -139,7 +140,7 @@ public record ShareFetchApi(
         return forgotten;
     }
 
-    /** Clients try again at once: so who gets no session hears of it when it would have heard of no records. */
+    /** Clients retry at once, so the error for a full session cache is delayed like an empty response. */
     private static Future<ShareFetchResponseData> full(RequestContext context, ShareFetchRequestData request) {
         return context.context()
                 .owner()
@@ -168,7 +169,7 @@ public record ShareFetchApi(
                 refused.put(target, error);
             }
         }
-        // Who is to hear of an error does not wait for records.
+        // A response with an error does not wait for records.
         int waitMs = refused.isEmpty() ? Math.max(0, request.maxWaitMs()) : 0;
         ShareCall.Fetch fetch = new ShareCall.Fetch(
                 groupId,
@@ -189,7 +190,7 @@ public record ShareFetchApi(
     }
 
     private void endWaiting(String groupId, String memberId) {
-        // Without the shard there is nobody who waits.
+        // If the shard is gone, no request waits there.
         Future<ShareCall.Done> unused = bus.askShare(new ShareCall.EndWaiting(groupId, memberId));
     }
 

@@ -114,7 +114,7 @@ public record ShareGroupHeartbeatApi(
                         : groups.ask(beat.again(beaten.memberEpoch())).map(again -> whole(again, reply)));
     }
 
-    /** What the member was told first holds if there is nothing newer. */
+    /** Keeps the first reply unless the second has something newer. */
     private static GroupReply whole(GroupReply again, GroupReply first) {
         return again instanceof GroupReply.Answered(Beaten newer)
                         && newer.error() == Errors.NONE

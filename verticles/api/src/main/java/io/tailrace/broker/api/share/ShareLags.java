@@ -19,7 +19,7 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** How far a share group is in a partition, and how many records it has yet to be done with. Asks other nodes on behalf of who asks here. */
+/** The position and lag of a share group in a partition. It asks other nodes on behalf of the client. */
 record ShareLags(ShareStates states, NodeApis nodes) {
 
     /** @param lag or -1 if it is not known */

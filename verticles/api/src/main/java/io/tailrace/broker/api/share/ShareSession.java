@@ -10,8 +10,8 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What one member of a share group reads from this node, kept between its requests. It has at most one request in flight; the lock is for those who do not
- * keep to that.
+ * The session of one member of a share group on this node. A member has at most one request in flight; the lock guards against
+ * clients that send more.
  */
 final class ShareSession {
 
@@ -44,7 +44,10 @@ final class ShareSession {
         return true;
     }
 
-    /** Whether it belongs to a page, whose node may be gone without a word, and has not been used for long. It is opened anew if it is needed. */
+    /**
+     * Whether it belongs to a browser and has been unused for long, since the browser's node may have failed silently. It is
+     * reopened if needed.
+     */
     synchronized boolean isStale(long nowMs) {
         return connectionId < 0 && nowMs - usedMs > STALE_MS;
     }
@@ -60,7 +63,7 @@ final class ShareSession {
         return targets.size();
     }
 
-    /** The partitions, each time from another one on: whoever comes first has the most to give. */
+    /** The partitions, starting with another one each time, because the first gets the largest share of a response. */
     synchronized List<Target> targets() {
         List<Target> turned = new ArrayList<>(targets);
         if (!turned.isEmpty()) {

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sessions of share group members with this node, one for each member, bounded. A member opens one with epoch 0, goes on with 1, 2, ..., and closes it
- * with -1. It ends with its connection too, and what the member held is free at once: nobody waits for the locks of a consumer that has died.
+ * The limited set of share sessions on this node, one for each member. A member opens one with epoch 0, continues with 1, 2, ...,
+ * and closes it with -1. It also ends with its connection. Its locks are then released at once, so other members do not wait for
+ * a dead consumer.
  *
  * <p>Safe from any thread.
  */
@@ -73,7 +74,7 @@ public final class ShareSessions {
         release(groupId, memberId);
     }
 
-    /** A connection is no more. A session that was opened anew by another one lives on. */
+    /** Ends the sessions of a closed connection, except those that another connection has reopened. */
     public void connectionClosed(long connectionId) {
         take(session -> session.connectionId() == connectionId)
                 .forEach(member -> release(member.groupId(), member.memberId()));

@@ -21,7 +21,7 @@ import org.apache.kafka.common.message.WriteShareGroupStateResponseData.WriteSta
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** WriteShareGroupState, key 85, versions 0 and 1: the leader of a partition tells what a share group has done in it. For nodes. */
+/** WriteShareGroupState, key 85, versions 0 and 1: the leader of a partition saves the progress of a share group. For nodes. */
 public record WriteShareGroupStateApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<WriteShareGroupStateRequestData> {
 

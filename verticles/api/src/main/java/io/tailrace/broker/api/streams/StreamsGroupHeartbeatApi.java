@@ -45,9 +45,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * StreamsGroupHeartbeat, key 88, versions 0 and 1 (KIP-1071).
  *
- * <p>A thread of Kafka Streams joins with its topology, reports its tasks and leaves with this one request. Internal topics that the topology
- * needs and that are missing are created before the response goes out, if the member may create them. Whoever may not describe all topics of
- * the topology gets TOPIC_AUTHORIZATION_FAILED. While {@code streams.version} is 0, since a node does not know this protocol, everybody gets
+ * <p>A Kafka Streams thread uses this request to join with its topology, report its tasks and leave. Missing internal topics are
+ * created before the response, if the member may create them. A member that may not describe all topics of the topology gets
+ * TOPIC_AUTHORIZATION_FAILED. While {@code streams.version} is 0, because a node does not know this protocol, all requests get
  * UNSUPPORTED_VERSION.
  */
 public record StreamsGroupHeartbeatApi(
@@ -59,7 +59,7 @@ public record StreamsGroupHeartbeatApi(
         StreamsRules.Warmup warmup)
         implements KafkaApi<StreamsGroupHeartbeatRequestData> {
 
-    /** When a member whose topics have just been created is to come back for its tasks. */
+    /** The heartbeat interval after a member's topics were created, so that it gets its tasks soon. */
     private static final int SOON_MS = 100;
 
     @Override

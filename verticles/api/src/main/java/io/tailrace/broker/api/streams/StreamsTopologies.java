@@ -14,7 +14,7 @@ import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.jspecify.annotations.Nullable;
 
-/** Topologies of Kafka Streams, as heartbeats bring them and descriptions tell them. */
+/** Converts topologies of Kafka Streams from heartbeats, and into descriptions. */
 final class StreamsTopologies {
 
     private static final Comparator<Copartitioned> ANY_ORDER = Comparator.comparing(Copartitioned::toString);

@@ -13,8 +13,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
 
 /**
- * PushTelemetry, key 72, version 0 (KIP-714): a client's metrics, in OpenTelemetry's format. They are told with the node's own, as long as the client goes on
- * to push. What one client may bring, and how often, is bounded.
+ * PushTelemetry, key 72, version 0 (KIP-714): a client's metrics, in OpenTelemetry's format. The node exposes them with its own
+ * as long as the client keeps pushing. Size and frequency are limited for each client.
  */
 public record PushTelemetryApi(MetadataView metadata, ClientMetrics clients)
         implements KafkaApi<PushTelemetryRequestData> {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What one client is to push: of all that operators have set ({@code kafka-client-metrics.sh}) what matches it, together.
+ * The metrics that one client must push: the union of all matching subscriptions ({@code kafka-client-metrics.sh}).
  *
  * @param metrics prefixes of names; {@code *} alone is all, an empty list none
  */

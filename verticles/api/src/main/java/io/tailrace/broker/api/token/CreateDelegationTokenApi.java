@@ -15,7 +15,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** CreateDelegationToken, key 38, versions 1 to 3 (KIP-48): a token for the asker, or from version 3 on for somebody else (KIP-373). */
+/**
+ * CreateDelegationToken, key 38, versions 1 to 3 (KIP-48): a token for the requester, or from version 3 on for another owner
+ * (KIP-373).
+ */
 public record CreateDelegationTokenApi(DelegationTokens tokens, Authorizer authorizer)
         implements KafkaApi<CreateDelegationTokenRequestData> {
 

@@ -28,13 +28,13 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
- * Makes delegation tokens, changes them, and tells whose they are. Safe from any thread.
+ * Creates, changes and describes delegation tokens. Safe from any thread.
  *
  * @param settings empty if there are to be no tokens
  */
 public record DelegationTokens(MetadataView metadata, ControllerClient controller, Optional<Settings> settings) {
 
-    /** The first version in which responses tell who asked for a token (KIP-373). */
+    /** The first version in which responses name the requester of a token (KIP-373). */
     static final int FIRST_WITH_REQUESTER = 3;
 
     private static final String MAC = "HmacSHA512";
@@ -45,7 +45,7 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
      *
      * @param secret {@code delegation.token.secret.key}, the same on all nodes
      * @param lifetimeMs {@code delegation.token.max.lifetime.ms}
-     * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is good that nobody renews
+     * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is valid without renewal
      */
     public record Settings(String secret, long lifetimeMs, long expiryMs) {
 
@@ -56,7 +56,10 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
         }
     }
 
-    /** Why somebody may not ask about tokens; NONE if they may. A token is made by who has shown a password or a certificate, not another token. */
+    /**
+     * The error for a client that may not use the token APIs, or NONE. The client must have logged in with a password or
+     * certificate, not a token.
+     */
     Errors refusal(RequestContext context) {
         KafkaPrincipal principal = context.principal();
         if (principal.equals(KafkaPrincipal.ANONYMOUS) || principal.tokenAuthenticated()) {
@@ -130,7 +133,7 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
         }
     }
 
-    /** A token that somebody logs in with, if it is good now. */
+    /** The token for a login, if it is valid now. */
     public Optional<DelegationToken> valid(String tokenId, long nowMs) {
         return settings.flatMap(on -> metadata.image().access().token(tokenId))
                 .filter(token -> token.expiresMs() > nowMs);

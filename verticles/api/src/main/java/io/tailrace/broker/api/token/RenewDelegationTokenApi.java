@@ -34,7 +34,7 @@ public record RenewDelegationTokenApi(DelegationTokens tokens) implements KafkaA
         return tokens.keep(renewed, nowMs).map(kept -> response(kept, renewed.expiresMs()));
     }
 
-    /** Of somebody who wants to change how long a token is good. */
+    /** The error for a client that may not change the token's expiry, or NONE. */
     static Errors refusal(RequestContext context, Optional<DelegationToken> token) {
         if (token.isEmpty()) {
             return Errors.DELEGATION_TOKEN_NOT_FOUND;

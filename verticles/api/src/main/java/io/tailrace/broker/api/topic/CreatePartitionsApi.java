@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * CreatePartitions (key 37, versions 0-3): more partitions for topics that exist.
  *
- * <p>Each topic succeeds or fails on its own and is told in the answer, succeeded or not; a topic named twice gets nothing, and is told once.
+ * <p>Each topic succeeds or fails on its own and appears in the response. A topic named twice is not changed, and appears once.
  * Versions differ in encoding only.
  */
 public record CreatePartitionsApi(

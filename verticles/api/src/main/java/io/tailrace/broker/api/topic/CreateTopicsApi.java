@@ -44,9 +44,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * CreateTopics (key 19, versions 2-7).
  *
- * <p>Each topic succeeds or fails on its own; one named twice fails, and is told once. {@code validateOnly} does all but the writing. From v5
- * the answer tells the partitions, the replication factor and the whole configuration that the topic has (KIP-525), to whoever may describe
- * its configuration; from v7 its id. -1 stands for the cluster's defaults (KIP-464), which is checked by nobody before v4 and harmless.
+ * <p>Each topic succeeds or fails on its own; one named twice fails, and appears once. {@code validateOnly} does everything but
+ * the write. From v5 the response has the partitions, replication factor and settings (KIP-525), if the client may describe the
+ * settings; from v7 the topic id. -1 means the cluster's default (KIP-464), and is also accepted before v4.
  */
 public record CreateTopicsApi(
         MetadataView metadata,
@@ -117,7 +117,7 @@ public record CreateTopicsApi(
                 .forEach(it -> mutations.giveBack(context, partitions(it)));
     }
 
-    /** The controller is told assignments by partition number; a number that comes twice would be lost on the way. */
+    /** The controller takes assignments by partition number, so a repeated number would be lost on the way. */
     private static Optional<Outcome> assignmentDefect(CreatableTopic topic) {
         Set<Integer> numbers = new HashSet<>();
         for (CreatableReplicaAssignment assignment : topic.assignments()) {

@@ -33,8 +33,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * DeleteTopics (key 20, versions 1-6): by name, from v6 also by id (KIP-516).
  *
- * <p>Each topic succeeds or fails on its own. A topic told twice, in whichever way, is not deleted. The name behind an id is told to whoever
- * may describe the topic, and to nobody else. TOPIC_DELETION_DISABLED came with v3; before, INVALID_REQUEST stands for it.
+ * <p>Each topic succeeds or fails on its own. A topic that is named twice, by name or id, is not deleted. The name for an id is
+ * returned only if the client may describe the topic. TOPIC_DELETION_DISABLED came with v3; earlier versions get INVALID_REQUEST.
  */
 public record DeleteTopicsApi(
         MetadataView metadata, ControllerClient controller, Authorizer authorizer, MutationQuota mutations)

@@ -29,10 +29,10 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * DescribeTopicPartitions (key 75, version 0; KIP-966): partitions with their eligible leader replicas, a page at a time.
  *
- * <p>Topics go by name. A page has at most as many partitions as the request wants and as {@code max.request.partition.size.limit} (2000)
- * allows, whichever is less, and ends with a cursor: the topic and partition where the next page begins. No topics asked for means all. Topics
- * that do not exist, or must not be known of, are told only when asked for by name; a page may end between two topics.
- * A cursor at a topic that is not asked for is refused with INVALID_REQUEST, for each topic that is.
+ * <p>Topics are sorted by name. A page is limited by the request and by {@code max.request.partition.size.limit} (2000). It ends
+ * with a cursor: the topic and partition where the next page begins, possibly between two topics. An empty list of topics means
+ * all. Missing and unauthorised topics appear only if the request names them. If the cursor is at a topic that the request does
+ * not name, each named topic gets INVALID_REQUEST.
  */
 public record DescribeTopicPartitionsApi(MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DescribeTopicPartitionsRequestData> {

@@ -31,8 +31,8 @@ import org.apache.kafka.common.protocol.Errors;
  * ElectLeaders (key 43, versions 0-2): makes preferred replicas leaders; from v1 (KIP-460) also elects a replica out of sync where no other
  * can lead.
  *
- * <p>No partitions (null) means all; those that need no election are then not told. v0 has no error of its own, so that an error of the whole
- * is told of each partition.
+ * <p>Null partitions mean all; those that need no election are then left out. v0 has no top-level error, so each partition
+ * carries it.
  */
 public record ElectLeadersApi(ControllerClient controller, Authorizer authorizer)
         implements KafkaApi<ElectLeadersRequestData> {

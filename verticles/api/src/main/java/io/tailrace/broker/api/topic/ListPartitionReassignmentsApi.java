@@ -27,8 +27,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ListPartitionReassignments (key 46, version 0; KIP-455): which partitions are moving. No topics (null) means all; a partition that is not
- * moving, or is not there, is not told.
+ * ListPartitionReassignments (key 46, version 0; KIP-455): the partitions that are moving. Null topics mean all. Partitions that
+ * do not move or do not exist are left out.
  */
 public record ListPartitionReassignmentsApi(ControllerClient controller, Authorizer authorizer)
         implements KafkaApi<ListPartitionReassignmentsRequestData> {

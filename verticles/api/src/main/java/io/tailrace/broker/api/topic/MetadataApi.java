@@ -41,18 +41,19 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Metadata (key 3, versions 0-13): nodes, topics, partitions and who leads them.
+ * Metadata (key 3, versions 0-13): nodes, topics, partitions and their leaders.
  *
- * <p><b>Which topics.</b> Null is all, empty is none; in v0, which has no null, empty is all. Who asks for a topic several times is told once. From v12 topics can be asked for by id
- * (KIP-516). Who may not describe a topic finds it missing from "all", and gets TOPIC_AUTHORIZATION_FAILED when asking for it, whether
- * or not it exists.
+ * <p><b>Which topics.</b> Null means all and an empty list none; v0 has no null, so there an empty list means all. A repeated
+ * topic is described once. From v12 a request may name topics by id (KIP-516). "All" omits topics that the client may not
+ * describe. Naming such a topic gives TOPIC_AUTHORIZATION_FAILED, whether or not it exists.
  *
- * <p><b>Auto-creation.</b> A topic that does not exist is created if {@code auto.create.topics.enable} and the request (v4+) allow it and
- * its sender may create it, up to {@value #MOST_CREATED} with one request; who may not is told so at once, with TOPIC_AUTHORIZATION_FAILED. The answer waits for the new topic to be there and tells its leaders at once, where Kafka answers with an error
- * and has clients ask again. Internal topics are created by who needs them, not by who asks for them.
+ * <p><b>Auto-creation.</b> A missing topic is created if {@code auto.create.topics.enable} and the request (v4+) allow it, up to
+ * {@value #MOST_CREATED} per request. A client without the permission gets TOPIC_AUTHORIZATION_FAILED at once. The response waits
+ * for the new topic and names its leaders; Kafka returns an error instead, which clients retry. Internal topics are created when
+ * a coordinator is needed, not by this request.
  *
- * <p><b>Partitions</b> are always listed without gaps; one whose leader cannot be reached has an error and is listed all the same. Authorised
- * operations are told from v8 (KIP-430), those of the cluster in v8-10 only; leader epochs from v7 (KIP-320); offline replicas from v5.
+ * <p><b>Partitions</b> are always listed without gaps. One with an unreachable leader is listed with an error. Version 5 adds
+ * offline replicas, 7 leader epochs (KIP-320), 8 authorised operations (KIP-430); those of the cluster exist only in v8-10.
  *
  * @param autoCreate {@code auto.create.topics.enable}
  */
@@ -65,7 +66,10 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
     /** More than this would keep the controller from other work for long; a client that wants more asks again. */
     private static final int MOST_CREATED = 1000;
 
-    /** What a partition takes in an answer that is being built, with its lists; and a topic, with its place among those told already. */
+    /**
+     * The heap for one partition with its lists while the response is built; and for a topic, with its entry among the described
+     * ones.
+     */
     private static final long PARTITION_BYTES = 200;
 
     private static final long TOPIC_BYTES = 160;
@@ -116,7 +120,7 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
         });
     }
 
-    /** Ids are for v12 and later, although v10 and v11 have a field for them; each topic is told by its name or its id. */
+    /** Ids are for v12 and later, although v10 and v11 have a field for them. Each topic needs a name or an id. */
     private static boolean wellFormed(MetadataRequestData request, short version) {
         return request.topics() == null
                 || request.topics().stream()
@@ -253,7 +257,7 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
         }
         Errors name1 = nameError(name);
         Errors error = name1 != Errors.NONE ? name1 : creation.getOrDefault(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
-        // Somebody else created it, and this node has yet to hear of it.
+        // Another request created it, and this node's image does not have it yet.
         Errors told = error == Errors.TOPIC_ALREADY_EXISTS ? Errors.LEADER_NOT_AVAILABLE : error;
         MetadataResponseTopic missing = failed(name, Uuid.ZERO_UUID, told);
         return operations ? missing.setTopicAuthorizedOperations(sender.topicOperations(name)) : missing;

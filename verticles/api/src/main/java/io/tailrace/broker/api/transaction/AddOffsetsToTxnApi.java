@@ -22,8 +22,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * AddOffsetsToTxn, key 25, versions 0 to 4: a transaction will commit offsets of a group, whose partition of {@code __consumer_offsets} joins it. Producers
- * ask this before they look for the group's coordinator; so the topic is made here too, if this is the first anybody hears of groups.
+ * AddOffsetsToTxn, key 25, versions 0 to 4: adds a group's partition of {@code __consumer_offsets} to a transaction. Producers
+ * send this before they look for the group's coordinator, so it creates that topic if needed.
  */
 public record AddOffsetsToTxnApi(
         TransactionCoordinators transactions, CoordinatorTopics topics, GroupCoordinators groups, Authorizer authorizer)

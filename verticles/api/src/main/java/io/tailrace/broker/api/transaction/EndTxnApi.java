@@ -18,9 +18,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * EndTxn, key 26, versions 0 to 5: commits or aborts. Answered when that is decided; the partitions are told afterwards, and whoever begins the next
- * transaction before they know hears CONCURRENT_TRANSACTIONS and asks again. From version 5 on each transaction has an epoch of its own, and the answer tells
- * the next one (KIP-890).
+ * EndTxn, key 26, versions 0 to 5: commits or aborts. The response leaves after the decision, and the markers are written
+ * afterwards. A transaction that begins before that gets CONCURRENT_TRANSACTIONS and retries. From version 5 on each transaction
+ * has an epoch of its own, and the response has the next one (KIP-890).
  */
 public record EndTxnApi(TransactionCoordinators transactions, ProducerIds producerIds, Authorizer authorizer)
         implements KafkaApi<EndTxnRequestData> {

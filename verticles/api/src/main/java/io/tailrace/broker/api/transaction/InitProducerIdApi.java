@@ -18,13 +18,13 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * InitProducerId, key 22, versions 0 to 5: a producer id for an idempotent producer, which no other producer of the cluster gets or ever got.
+ * InitProducerId, key 22, versions 0 to 5: gives an idempotent producer an id that is never used twice in the cluster.
  *
- * <p>Without a transactional id the answer is always a fresh id with epoch 0, also if the producer names the one it had (KIP-360). Allowed to
- * whoever may write to the cluster idempotently or, by the rules of access, to any topic that there is or may be (KIP-679).
+ * <p>Without a transactional id the response always has a new id with epoch 0, even if the producer names its old one (KIP-360).
+ * The client needs IDEMPOTENT_WRITE on the cluster, or rules that let it write to some topic, existing or not (KIP-679).
  *
- * <p>With a transactional id its coordinator answers: with an epoch above all that the id had before, which shuts their producers out. If one of them has a
- * transaction open, that is aborted first, and the answer is CONCURRENT_TRANSACTIONS until it has ended.
+ * <p>With a transactional id, its coordinator returns an epoch above all earlier ones, which fences the earlier producers. An
+ * open transaction is aborted first; until it has ended, the response is CONCURRENT_TRANSACTIONS.
  *
  * @param maxTransactionTimeoutMs {@code transaction.max.timeout.ms}
  */

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Tells late TxnOffsetCommits apart from timely ones, where transactions of a producer share its epoch.
+ * Detects delayed TxnOffsetCommits, where all transactions of a producer share one epoch.
  *
  * <p>A client that hears nothing gives up its connection and commits its offsets once more by a newer one. The first request may still arrive when the producer
  * is in its next transaction, and would take its offsets back. So a producer that comes by an older connection than its newest is asked to come again: one

@@ -30,9 +30,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * TxnOffsetCommit, key 28, versions 0 to 6: offsets that count if a transaction commits. The transaction has to be ongoing and to know of them, or nobody
- * would ever decide about them: from version 5 on this node tells its coordinator (KIP-890), before it asks whether the producer did (AddOffsetsToTxn). Members
- * and their generation from version 3 on (KIP-447), topics by id from version 6 on (KIP-1319).
+ * TxnOffsetCommit, key 28, versions 0 to 6: offsets that count if a transaction commits. The transaction must be ongoing and
+ * include the group, or the offsets would stay pending for ever. From version 5 this node adds the group (KIP-890); before, it
+ * verifies that the producer did (AddOffsetsToTxn). Version 3 adds members and their generation (KIP-447), version 6 topic ids
+ * (KIP-1319).
  */
 public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequestData> {
 
@@ -143,8 +144,8 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
     }
 
     /**
-     * In words that clients know from this request. A coordinator that is only out of reach for a while is one that loads, on which they ask again; a
-     * transaction that does not know of the offsets can still be aborted, and from version 4 on clients can be told (KIP-890).
+     * Maps to errors that clients expect from this request. An unreachable coordinator is reported as loading, which they retry.
+     * A transaction that lacks the group can still be aborted; clients know that error from version 4 (KIP-890).
      */
     private static Errors errorFor(short version, Errors verified) {
         return switch (verified) {

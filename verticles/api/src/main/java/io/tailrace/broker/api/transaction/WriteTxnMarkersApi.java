@@ -23,7 +23,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** WriteTxnMarkers, key 27, versions 1 and 2: a coordinator on another node, or an administrator with a transaction that hangs, tells partitions how a transaction ended. */
+/**
+ * WriteTxnMarkers, key 27, versions 1 and 2: writes the outcome of a transaction to its partitions. A coordinator on another node
+ * sends it, or an administrator to end a hanging transaction.
+ */
 public record WriteTxnMarkersApi(LocalMarkers markers, Authorizer authorizer)
         implements KafkaApi<WriteTxnMarkersRequestData> {
 
@@ -58,7 +61,7 @@ public record WriteTxnMarkersApi(LocalMarkers markers, Authorizer authorizer)
         return Future.all(written).map(response);
     }
 
-    /** Each puts what it is told into the result. */
+    /** Each recipient puts its error code into the result. */
     private static List<LocalMarkers.Recipient> recipients(WritableTxnMarker marker, WritableTxnMarkerResult result) {
         List<LocalMarkers.Recipient> recipients = new ArrayList<>();
         for (WritableTxnMarkerTopic topic : marker.topics()) {
