@@ -21,11 +21,17 @@ import java.util.stream.Collectors;
  */
 final class CopyPace {
 
+    /** A piece of a move is what the rate allows in 10 ms. */
+    private static final int PIECES_PER_SECOND = 100;
+
+    private static final long LEAST_PIECE_BYTES = 128 << 10;
+
     private final int nodeId;
     private final ReplicationThrottle throttle;
     private final TokenBucket mending = new TokenBucket();
     private final long moveBytesPerSecond;
     private TokenBucket moving = new TokenBucket();
+    private long pieceBytes;
     private Map<String, Map<String, String>> settings = Map.of();
     private ClusterImage image = ClusterImage.empty("");
 
@@ -54,6 +60,7 @@ final class CopyPace {
     }
 
     private void moveAt(long bytesPerSecond, long nowMs) {
+        pieceBytes = Math.max(LEAST_PIECE_BYTES, bytesPerSecond / PIECES_PER_SECOND);
         if (bytesPerSecond <= 0) {
             moving = new TokenBucket();
         } else {
@@ -61,15 +68,23 @@ final class CopyPace {
         }
     }
 
-    /** When nothing has to wait any more that has to now; {@code nowMs} if nothing has. */
-    long openAtMs(long nowMs) {
-        return Math.max(Math.max(throttle.openAtMs(nowMs), moving.openAtMs(nowMs)), mending.openAtMs(nowMs));
+    /** When the rate for moves allows the next piece ({@link MovePieces}). */
+    long nextMoveAtMs(long nowMs) {
+        return moving.openAtMs(nowMs);
     }
 
-    /** Whether it is not to be asked for now. */
+    long pieceBytes() {
+        return pieceBytes;
+    }
+
+    /** When {@link #holdsBack} holds nothing back any more; {@code nowMs} if it holds nothing back now. */
+    long openAtMs(long nowMs) {
+        return Math.max(throttle.openAtMs(nowMs), mending.openAtMs(nowMs));
+    }
+
+    /** Whether the operator's throttle or the rate of the scrub forbids fetching this partition now. */
     boolean holdsBack(FollowerTurn.Position position, long nowMs) {
         return (position.mending() && mending.openAtMs(nowMs) > nowMs)
-                || (moving.openAtMs(nowMs) > nowMs && isMoving(position.partition()))
                 || (throttle.openAtMs(nowMs) > nowMs && isThrottled(position.partition()));
     }
 
@@ -97,8 +112,8 @@ final class CopyPace {
         moving.take(moved, nowMs);
     }
 
-    /** Whether a reassignment adds the partition here, and it has not caught up yet. */
-    private boolean isMoving(PartitionKey partition) {
+    /** Whether a reassignment adds the partition here, and it is not in sync yet. False while moves have no limit. */
+    boolean isMoving(PartitionKey partition) {
         return moving.isLimited()
                 && image.topic(partition.topicId())
                         .filter(topic ->

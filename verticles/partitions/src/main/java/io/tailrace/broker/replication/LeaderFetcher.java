@@ -61,6 +61,7 @@ final class LeaderFetcher {
     private final ReplicaPorts ports;
     private final int leaderId;
     private final CopyPace pace;
+    private final MovePieces pieces;
     private final FetchOrder order = new FetchOrder();
     private final CopySession session = new CopySession();
     private State state = State.ASLEEP;
@@ -74,6 +75,7 @@ final class LeaderFetcher {
     /** @param pace shared by the fetchers of this node, all on one context */
     LeaderFetcher(Vertx vertx, ReplicaPorts ports, int leaderId, CopyPace pace) {
         this.pace = pace;
+        this.pieces = new MovePieces(pace);
         this.vertx = vertx;
         this.ports = ports;
         this.leaderId = leaderId;
@@ -107,6 +109,9 @@ final class LeaderFetcher {
         state = State.WITH_SHARDS;
         nudged = false;
         cancelTimer();
+        if (unanswered != CopySession.Unanswered.KEPT) {
+            pieces.forget();
+        }
         int shardCount = ports.bus().shardCount();
         List<List<FollowerTurn.Answer>> byShard = new ArrayList<>();
         for (int shard = 0; shard < shardCount; shard++) {
@@ -145,8 +150,12 @@ final class LeaderFetcher {
             retryAtMs = Math.min(retryAtMs, reply.retryAtMs());
             keepsAny |= reply.kept() > 0;
         }
-        if (!positions.isEmpty() || keepsAny) {
-            fetchWhatMayBe(positions, keepsAny, retryAtMs);
+        long nowMs = System.currentTimeMillis();
+        pace.follow(ports.metadata().image(), nowMs);
+        List<FollowerTurn.Position> selected = pieces.select(positions, nowMs);
+        retryAtMs = Math.min(retryAtMs, pieces.dueAtMs(nowMs));
+        if (!selected.isEmpty() || keepsAny) {
+            fetchWhatMayBe(selected, keepsAny, retryAtMs, nowMs);
         } else if (nudged) {
             round(List.of(), CopySession.Unanswered.KEPT);
         } else {
@@ -155,9 +164,7 @@ final class LeaderFetcher {
     }
 
     /** What is held back has no answer for now, and is asked for after its pause; the rest does not wait for it. */
-    private void fetchWhatMayBe(List<FollowerTurn.Position> positions, boolean keepsAny, long retryAtMs) {
-        long nowMs = System.currentTimeMillis();
-        pace.follow(ports.metadata().image(), nowMs);
+    private void fetchWhatMayBe(List<FollowerTurn.Position> positions, boolean keepsAny, long retryAtMs, long nowMs) {
         long openAtMs = pace.openAtMs(nowMs);
         if (openAtMs == nowMs) {
             fetch(positions, List.of(), retryAtMs);
@@ -192,14 +199,14 @@ final class LeaderFetcher {
      */
     private void fetch(List<FollowerTurn.Position> toAsk, List<FollowerTurn.Answer> heldBack, long retryAtMs) {
         state = State.WITH_LEADER;
-        List<FollowerTurn.Position> positions = order.of(toAsk);
+        List<FollowerTurn.Position> positions = pieces.isUnderWay() ? toAsk : order.of(toAsk);
         long untilRetryMs = Math.max(1, retryAtMs - System.currentTimeMillis());
         int waitMs = (int) Math.min(positions.isEmpty() ? quietWaitMs() : waitMs(positions.size()), untilRetryMs);
         ReplicaMessage.Fetch request = new ReplicaMessage.Fetch(
                 ports.nodeId(),
                 ports.brokerEpoch(),
                 waitMs,
-                ReplicaServerVerticle.MAX_BYTES,
+                pieces.isUnderWay() ? pieces.maxBytes() : ReplicaServerVerticle.MAX_BYTES,
                 session.next(System.currentTimeMillis()),
                 positions.stream()
                         .map(it -> new ReplicaMessage.Part(
@@ -226,6 +233,7 @@ final class LeaderFetcher {
             long nowMs = System.currentTimeMillis();
             pace.passed(positions, answers, nowMs);
             order.answered(answers);
+            pieces.answered(answers);
             answers.addAll(heldBack);
             round(answers, session.ended(outcome, nowMs));
         });
