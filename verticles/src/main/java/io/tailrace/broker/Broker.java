@@ -135,7 +135,7 @@ public final class Broker {
         this.config = config;
         this.peers = seat.peers();
         this.membership = seat.membership();
-        membership.ifPresent(it -> it.begun()
+        membership.ifPresent(it -> it.ended()
                 .onFailure(failure -> broken.tryComplete(new IllegalStateException(
                         "this node cannot become a member of the cluster's membership: " + failure.getMessage(),
                         failure))));
@@ -183,7 +183,7 @@ public final class Broker {
             return Future.failedFuture(unusable);
         }
         Future<Vertx> made = tls.map(it ->
-                        VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses, losses::ended))
+                        VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create()));
         made.onFailure(started::fail).onSuccess(vertx -> ClusterSeat.take(vertx, config, tls)
                 .compose(seat -> vertx.<Storage>executeBlocking(() -> Storage.open(config, seat.clusterId()))
@@ -235,14 +235,6 @@ public final class Broker {
             Broker listener = broker;
             if (listener != null) {
                 listener.metadata.suspect(nodeId);
-            }
-        }
-
-        void ended() {
-            Broker listener = broker;
-            if (listener != null) {
-                listener.broken.tryComplete(new IllegalStateException(
-                        "this node's membership has ended, and its way to the other nodes with it"));
             }
         }
     }

@@ -57,14 +57,11 @@ final class VertxSettings {
     }
 
     /**
-     * Both listeners are called on any thread.
-     *
      * @param tls how this node speaks to others
-     * @param lost told the id of each node that membership has lost sight of
-     * @param ended told when this node's own membership has ended by itself, and the event bus with it
+     * @param lost gets the id of each node that the membership has lost, on any thread
      */
     static Future<Vertx> createClustered(
-            int nodeId, ClusterConfig config, NodeTls tls, IntConsumer lost, Runnable ended) {
+            int nodeId, ClusterConfig config, NodeTls tls, IntConsumer lost) {
         if (Security.getProperty(NAMES_CACHED) == null) {
             Security.setProperty(NAMES_CACHED, Integer.toString(NAMES_CACHED_S));
         }
@@ -80,8 +77,7 @@ final class VertxSettings {
                         config.bootstrap().stream()
                                 .map(it -> it.host() + ":" + it.membershipPort())
                                 .toList()),
-                lost,
-                ended);
+                lost);
         VertxOptions options = options()
                 .setEventBusOptions(new EventBusOptions()
                         .setHost(bound.host())

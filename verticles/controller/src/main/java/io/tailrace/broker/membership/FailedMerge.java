@@ -9,12 +9,12 @@ import com.hazelcast.core.LifecycleListener;
  * Notices that Hazelcast has ended its member by itself. It does so when a member that was an island is to join the others again, and cannot in
  * time: for instance while one of them hangs. A member that is shut down by its node is not merging.
  */
-final class FailedMerge implements LifecycleListener {
+public final class FailedMerge implements LifecycleListener {
 
     private final Runnable ended;
     private volatile boolean merging;
 
-    FailedMerge(Runnable ended) {
+    public FailedMerge(Runnable ended) {
         this.ended = ended;
     }
 

@@ -49,13 +49,9 @@ public final class HazelcastMembership {
     private HazelcastMembership() {}
 
     /**
-     * Both listeners are called on a thread of Hazelcast's, which must not be held.
-     *
-     * @param lost told the id of each node that has left or is missed
-     * @param ended told when this member has ended by itself, which it does when it finds its way back from an island barred: with it
-     *     went the event bus, and the node can only stop
+     * @param lost gets the id of each node that has left or is missed, on a thread of Hazelcast that must not be blocked
      */
-    public static Config configure(MembershipConfig membership, IntConsumer lost, Runnable ended) {
+    public static Config configure(MembershipConfig membership, IntConsumer lost) {
         Config config = new Config();
         config.setClusterName(membership.clusterName());
         config.setInstanceName("tailrace-" + membership.nodeId() + "-" + membership.port());
@@ -78,7 +74,6 @@ public final class HazelcastMembership {
         config.getMapConfig("__vertx.haInfo").setBackupCount(1);
         filter(config);
         config.addListenerConfig(new ListenerConfig(new Losses(lost)));
-        config.addListenerConfig(new ListenerConfig(new FailedMerge(ended)));
         return config;
     }
 

@@ -3,17 +3,16 @@ package io.tailrace.broker.peer;
 
 import com.hazelcast.cluster.Member;
 import com.hazelcast.config.Config;
+import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.core.HazelcastInstance;
+import io.tailrace.broker.membership.FailedMerge;
 import io.tailrace.broker.membership.HazelcastMembership;
-import io.tailrace.broker.membership.ImpatientMembers;
-import io.tailrace.broker.membership.UnusedTasks;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.broker.trust.OlderNodes;
 import io.tailrace.cluster.bus.Addresses;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
 import io.vertx.core.shareddata.AsyncMap;
@@ -66,17 +65,15 @@ public final class DirectMembership implements ClusterManager {
     private final NodeTls tls;
     private final OlderNodes older;
     private final Map<Integer, NodeSeat> seats = new ConcurrentHashMap<>();
-    private final Promise<HazelcastMember> member = Promise.promise();
+    private final MemberKeeper keeper = new MemberKeeper(this::becomeMember, new Members());
     private volatile @Nullable Vertx vertx;
     private volatile @Nullable Context bus;
-    private boolean hasBegun;
     private volatile boolean active;
-    private volatile boolean left;
     private volatile @Nullable RegistrationListener listener;
 
     /**
      * @param own the address that other nodes are to dial; the bus is beside it
-     * @param config of the member of Hazelcast; asked for when it begins
+     * @param config of the member of Hazelcast; called for each join
      */
     public DirectMembership(NodeSeat own, Supplier<Config> config, NodeTls tls, OlderNodes older) {
         this.own = own;
@@ -98,44 +95,26 @@ public final class DirectMembership implements ClusterManager {
 
     /** Done when this node is a member of Hazelcast; fails if it cannot be one. */
     public Future<Void> begun() {
-        return member.future().mapEmpty();
+        return keeper.joined();
+    }
+
+    /** Fails when this node has given up joining Hazelcast, at its start or later. */
+    public Future<Void> ended() {
+        return keeper.ended();
     }
 
     /** Has this node become a member of Hazelcast; once, further calls do nothing. Returns at once, from any thread. */
     public void begin() {
-        synchronized (this) {
-            if (hasBegun) {
-                return;
-            }
-            hasBegun = true;
-        }
-        Thread.ofPlatform().name("tailrace-membership-start").start(() -> {
-            try {
-                new HazelcastMember(becomeMember(), new Members())
-                        .begin(Objects.requireNonNull(vertx, "Vert.x tells of itself first"))
-                        .onSuccess(joined -> {
-                            member.complete(joined);
-                            if (left) {
-                                joined.end(); // nobody waited
-                            }
-                        })
-                        .onFailure(member::fail);
-            } catch (RuntimeException failure) {
-                member.fail(failure);
-            }
-        });
+        keeper.begin(Objects.requireNonNull(vertx, "Vert.x calls init first"));
     }
 
-    private HazelcastInstance becomeMember() {
-        Config wanted = config.get();
+    private HazelcastInstance becomeMember(Runnable ended) {
+        Config wanted = config.get().addListenerConfig(new ListenerConfig(new FailedMerge(ended)));
         wanted.getMemberAttributeConfig()
                 .setAttribute(BUS_ID, own.busId())
                 .setAttribute(SEAT, own.nodeId() + "@" + own.address())
                 .setAttribute(ENCRYPTS, Boolean.toString(own.encrypts()));
-        HazelcastInstance joined = HazelcastMembership.join(wanted, tls, older);
-        UnusedTasks.end(joined);
-        ImpatientMembers.serve(joined);
-        return joined;
+        return HazelcastMembership.join(wanted, tls, older);
     }
 
     private final class Members implements HazelcastMember.Watcher {
@@ -244,21 +223,7 @@ public final class DirectMembership implements ClusterManager {
     @Override
     public void leave(Completable<Void> promise) {
         active = false;
-        left = true;
-        boolean isMember;
-        synchronized (this) {
-            isMember = hasBegun;
-            hasBegun = true; // nor does it begin any more
-        }
-        if (!isMember) {
-            promise.succeed(null);
-            return;
-        }
-        member.future()
-                .compose(HazelcastMember::end)
-                .timeout(LEAVE_MS, TimeUnit.MILLISECONDS)
-                .otherwiseEmpty()
-                .onComplete(promise);
+        keeper.leave().timeout(LEAVE_MS, TimeUnit.MILLISECONDS).otherwiseEmpty().onComplete(promise);
     }
 
     @Override
@@ -332,7 +297,7 @@ public final class DirectMembership implements ClusterManager {
 
     @Override
     public <K, V> Map<K, V> getSyncMap(String name) {
-        HazelcastMember joined = member.future().result();
+        HazelcastMember joined = keeper.member();
         if (joined == null) {
             throw notYet();
         }
@@ -351,7 +316,7 @@ public final class DirectMembership implements ClusterManager {
 
     /** What nodes share is in Hazelcast. */
     private void withMember(Completable<?> promise, Consumer<HazelcastMember> ask) {
-        HazelcastMember joined = member.future().result();
+        HazelcastMember joined = keeper.member();
         if (joined == null) {
             promise.fail(notYet());
         } else {
@@ -360,6 +325,6 @@ public final class DirectMembership implements ClusterManager {
     }
 
     private static IllegalStateException notYet() {
-        return new IllegalStateException("this node is no member of Hazelcast yet");
+        return new IllegalStateException("this node is no member of Hazelcast at the moment");
     }
 }

@@ -33,36 +33,25 @@ final class HazelcastMember extends HazelcastClusterManager {
     }
 
     /** Watches the members from now on. */
-    Future<HazelcastMember> begin(Vertx vertx) {
+    Future<?> begin(Vertx vertx) {
         init(vertx);
         Promise<Void> joined = Promise.promise();
         join(joined);
-        return joined.future()
-                .map(done -> {
-                    lookAround();
-                    return this;
-                })
-                .onFailure(failure -> shutDown());
+        return joined.future().map(done -> {
+            lookAround();
+            return this;
+        });
     }
 
     private void lookAround() {
         getHazelcastInstance().getCluster().getMembers().forEach(watcher::seen);
     }
 
-    /** Leaves, and ends what the super class leaves to who began it. */
+    /** Stops watching. The caller shuts the instance down. */
     Future<Void> end() {
         Promise<Void> left = Promise.promise();
         leave(left);
-        return left.future().eventually(this::shutDown);
-    }
-
-    private Future<Void> shutDown() {
-        Promise<Void> ended = Promise.promise();
-        Thread.ofPlatform().name("tailrace-membership-end").start(() -> {
-            getHazelcastInstance().shutdown();
-            ended.complete();
-        });
-        return ended.future();
+        return left.future();
     }
 
     @Override

@@ -70,7 +70,6 @@ class ImpatientMembersTest {
                         HOST,
                         ports.get(node - 1),
                         ports.stream().map(port -> HOST + ":" + port).toList()),
-                lost -> {},
-                () -> {});
+                lost -> {});
     }
 }

@@ -61,7 +61,7 @@ class StrangersTest {
 
     private HazelcastInstance member(int node, int port, List<String> members, Queue<Integer> lost) {
         MembershipConfig config = new MembershipConfig(node, "strangers", HOST, HOST, port, members);
-        return HazelcastMembership.join(HazelcastMembership.configure(config, lost::add, () -> {}), tls, older);
+        return HazelcastMembership.join(HazelcastMembership.configure(config, lost::add), tls, older);
     }
 
     private static <T> T done(Future<T> future) throws Exception {

@@ -20,8 +20,7 @@ class UnusedTasksTest {
         int port = FreePorts.one();
         HazelcastInstance member = Hazelcast.newHazelcastInstance(HazelcastMembership.configure(
                 new MembershipConfig(1, "unused", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port)),
-                lost -> {},
-                () -> {}));
+                lost -> {}));
         try {
             // While it runs it is not in the queue.
             until(() -> !UnusedTasks.scheduled(member).isEmpty());

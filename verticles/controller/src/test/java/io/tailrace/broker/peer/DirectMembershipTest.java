@@ -8,6 +8,10 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.hazelcast.core.Hazelcast;
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.core.LifecycleEvent.LifecycleState;
+import com.hazelcast.instance.impl.LifecycleServiceImpl;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.bus.NodeBus;
@@ -41,6 +45,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -89,8 +94,7 @@ class DirectMembershipTest {
                                 address.host(),
                                 address.membershipPort(),
                                 List.copyOf(members)),
-                        lost -> {},
-                        () -> {}),
+                        lost -> {}),
                 tls,
                 older);
         VertxBuilder builder = Vertx.builder()
@@ -206,6 +210,46 @@ class DirectMembershipTest {
         Node one = open(1, TLS);
         one.membership().greeted(new NodeSeat(2, new PeerAddress("127.0.0.1", FreePorts.inARow(3)), "", false));
         done(one.membership().begun());
+    }
+
+    /** Hazelcast ends a member that does not merge in time, as when several nodes start together on a busy machine. */
+    @Test
+    void aMemberThatEndsInAMergeJoinsAgain() throws Exception {
+        Node one = start(1);
+        Node two = start(2);
+        listen(two, "node 2");
+        allKnowAll();
+        HazelcastInstance first = member(two);
+
+        LifecycleServiceImpl lifecycle = (LifecycleServiceImpl) first.getLifecycleService();
+        lifecycle.fireLifecycleEvent(LifecycleState.MERGING);
+        lifecycle.terminate();
+
+        await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> {
+            assertThat(member(two).getCluster().getMembers()).hasSize(2);
+            assertThat(done(ask(one, 2, HASTY))).isEqualTo("node 2");
+        });
+        assertThat(member(two)).isNotSameAs(first);
+        assertThat(two.membership().ended().isComplete()).isFalse();
+    }
+
+    private static HazelcastInstance member(Node node) {
+        return Hazelcast.getHazelcastInstanceByName(
+                "tailrace-" + node.id() + "-" + node.address().membershipPort());
+    }
+
+    @Test
+    void aNodeGivesUpOnlyAfterSeveralFailedJoins() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
+        MemberKeeper keeper = new MemberKeeper(
+                ended -> {
+                    throw new IllegalStateException("attempt " + attempts.incrementAndGet());
+                },
+                null);
+
+        keeper.begin(open(1, TLS).vertx());
+
+        assertThatThrownBy(() -> done(keeper.ended())).hasRootCauseMessage("attempt " + MemberKeeper.ATTEMPTS);
     }
 
     @Test
