@@ -182,8 +182,8 @@ public final class Broker {
         } catch (IllegalStateException unusable) {
             return Future.failedFuture(unusable);
         }
-        Future<Vertx> made = tls.map(it ->
-                        VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses))
+        Future<Vertx> made = tls.map(
+                        it -> VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create()));
         made.onFailure(started::fail).onSuccess(vertx -> ClusterSeat.take(vertx, config, tls)
                 .compose(seat -> vertx.<Storage>executeBlocking(() -> Storage.open(config, seat.clusterId()))

@@ -60,8 +60,7 @@ final class VertxSettings {
      * @param tls how this node speaks to others
      * @param lost gets the id of each node that the membership has lost, on any thread
      */
-    static Future<Vertx> createClustered(
-            int nodeId, ClusterConfig config, NodeTls tls, IntConsumer lost) {
+    static Future<Vertx> createClustered(int nodeId, ClusterConfig config, NodeTls tls, IntConsumer lost) {
         if (Security.getProperty(NAMES_CACHED) == null) {
             Security.setProperty(NAMES_CACHED, Integer.toString(NAMES_CACHED_S));
         }

@@ -32,6 +32,9 @@ final class RollingLoad implements AutoCloseable {
     /** The consumer's. */
     static final String GROUP = "rolling";
 
+    /** A producer that wakes up late keeps its rate, but makes up for no more than this. */
+    private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final List<TopicPartition> partitions;
     private final String bootstrap;
     private final int everyMicros;
@@ -105,6 +108,7 @@ final class RollingLoad implements AutoCloseable {
         config.put("linger.ms", "5");
         try (KafkaProducer<Void, Long> producer =
                 new KafkaProducer<>(config, new VoidSerializer(), new LongSerializer())) {
+            long dueNanos = System.nanoTime();
             for (long value = 0; producingWanted; value++) {
                 TopicPartition partition = partitions.get((int) (value % partitions.size()));
                 long sent = value;
@@ -112,7 +116,8 @@ final class RollingLoad implements AutoCloseable {
                 var unused = producer.send(
                         new ProducerRecord<>(partition.topic(), partition.partition(), null, value),
                         (metadata, error) -> acknowledged(partition, sent, sentNanos, error));
-                TimeUnit.MICROSECONDS.sleep(everyMicros);
+                dueNanos = Math.max(dueNanos + everyMicros * 1_000L, sentNanos - CATCH_UP_NANOS);
+                TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -11,6 +11,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,12 +46,13 @@ import org.apache.kafka.common.serialization.VoidSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * A cluster grows from one node and shrinks to one again, under a stock producer and consumer that notice nothing.
  *
  * <p>Small in the build; {@code bin/chaos scaling --nodes 6 --partitions 60 --megabytes 2000 --rate 1000} for more, and for nodes that restart, stop together,
- * and are lost.
+ * and are lost, and for small disks (as root). {@code --seconds 1800} watches the largest cluster for so long: nothing may move.
  */
 class ScalingIT {
 
@@ -57,6 +60,14 @@ class ScalingIT {
     private static final int PARTITIONS = Integer.getInteger("tailrace.chaos.partitions", 12);
     private static final int MEGABYTES = Integer.getInteger("tailrace.chaos.megabytes", 0);
     private static final int PER_SECOND = Integer.getInteger("tailrace.chaos.rate", 200);
+    private static final Duration AT_REST = Duration.ofSeconds(Integer.getInteger("tailrace.chaos.seconds", 0));
+
+    /** With data, so many seconds of records before each step give the latency to compare with. */
+    private static final int BASELINE_SECONDS = MEGABYTES > 0 ? 15 : 0;
+
+    /** Three replicas of this fit on five disks of 1 GB, and not on four. */
+    private static final int MEGABYTES_FOR_SMALL_DISKS = 1_250;
+
     private static final int REPLICAS = 3;
     private static final int IN_SYNC = 2;
     private static final int REPLACEMENT_MS = 30_000;
@@ -78,6 +89,7 @@ class ScalingIT {
 
     private final Set<String> seen = new HashSet<>();
     private long stepNanos;
+    private int megabytes = MEGABYTES;
 
     @Test
     void nodesJoinAndLeaveWhileClientsWriteAndRead() throws Exception {
@@ -89,30 +101,34 @@ class ScalingIT {
             create();
             assertThat(described()).allSatisfy(it -> assertThat(it.replicas()).hasSize(1));
             try (RollingLoad load = load()) {
-                begin();
+                begin(load);
                 start(2);
                 start(3);
                 awaitShares("3 nodes", load, 1, 2, 3);
+                assertFewestCopies();
                 int http = FreePorts.one();
                 start(STATELESS, "node.storage", "none", "http.port", Integer.toString(http));
                 readThroughStatelessNode(http);
 
-                begin();
+                begin(load);
                 for (int node = 4; node <= NODES; node++) {
                     start(node);
                 }
                 awaitShares(NODES + " nodes", load, upTo(NODES));
+                assertFewestCopies();
+                assertAtRest();
 
-                begin();
-                scale(3);
+                begin(load);
+                assertThat(scale(3)).as(scaleOutput()).isZero();
                 awaitShares("3 nodes again", load, 1, 2, 3);
+                assertFewestCopies();
                 awaitVoters(1, 2, 3);
                 for (int node = 4; node <= NODES; node++) {
                     cluster.stop(node);
                 }
                 awaitProgress(load);
 
-                begin();
+                begin(load);
                 scaleByHttp(1, http);
                 awaitShares("1 node again", load, 1);
                 awaitVoters(1);
@@ -135,14 +151,10 @@ class ScalingIT {
                 Admin client = nodes.admin(1, 2, 3)) {
             cluster = nodes;
             admin = client;
-            for (int node = 1; node <= NODES; node++) {
-                start(node);
-            }
-            cluster.eventually(
-                    () -> assertThat(get(admin.describeCluster().nodes())).hasSize(NODES));
+            startAll();
             create();
             try (RollingLoad load = load()) {
-                begin();
+                begin(load);
                 cluster.stop(NODES);
                 start(NODES);
                 awaitShares("node " + NODES + " restarted", load, upTo(NODES));
@@ -153,7 +165,7 @@ class ScalingIT {
                 awaitShares("node " + (NODES - 1) + " killed and restarted", load, upTo(NODES));
                 assertThat(seen).isEqualTo(before);
 
-                begin();
+                begin(load);
                 CompletableFuture<Void> stopped = cluster.stopTogether(NODES - 2, NODES - 1, NODES);
                 while (!stopped.isDone()) {
                     assertThat(described())
@@ -165,15 +177,59 @@ class ScalingIT {
                 }
                 awaitShares("3 nodes stopped together and started", load, upTo(NODES));
 
-                begin();
-                long lost =
-                        before.stream().filter(it -> it.endsWith("@" + NODES)).count();
+                begin(load);
+                long lost = count(before, NODES);
                 cluster.kill(NODES);
                 awaitShares("node " + NODES + " lost for good", load, upTo(NODES - 1));
                 assertThat(seen.size() - before.size()).isEqualTo((int) lost);
                 awaitAll(load);
             }
         }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "tailrace.chaos.megabytes", matches = "\\d+")
+    @EnabledIfSystemProperty(named = "user.name", matches = "root")
+    @ResourceLock(RootSite.NETWORK)
+    void nodesLeaveOnlyIfTheirDataFitsOnTheOtherDisks() throws Exception {
+        megabytes = MEGABYTES_FOR_SMALL_DISKS;
+        try (RootSite site = new RootSite(dir.resolve("disks"), 6);
+                ClusterProcesses nodes = new ClusterProcesses(dir, site.places());
+                Admin client = nodes.admin(1, 2, 3)) {
+            cluster = nodes;
+            admin = client;
+            startAll();
+            create();
+            try (RollingLoad load = load()) {
+                begin(load);
+                assertThat(scale(3)).isNotZero();
+                System.out.print("scaling: 3 disks of 1 GB: " + scaleOutput());
+                assertThat(scaleOutput()).contains("The data does not fit", "bytes are missing");
+                assertThat(replicas(described())).isEqualTo(before);
+
+                assertThat(scale(5)).as(scaleOutput()).isZero();
+                awaitShares("5 disks of 1 GB", load, upTo(5));
+                assertFewestCopies();
+                // No replica has left these nodes, so their disks were never fuller than now.
+                for (int node : upTo(5)) {
+                    FileStore disk = Files.getFileStore(cluster.data(node));
+                    long used = disk.getTotalSpace() - disk.getUnallocatedSpace();
+                    double percent = 100.0 * used / (used + disk.getUsableSpace());
+                    System.out.printf(Locale.ROOT, "scaling: disk of node %d: %.1f %% used%n", node, percent);
+                    assertThat(percent).isLessThanOrEqualTo(85);
+                }
+                awaitAll(load);
+            }
+        }
+    }
+
+    private void startAll() throws Exception {
+        int nodes = cluster.size();
+        for (int node = 1; node <= nodes; node++) {
+            start(node);
+        }
+        cluster.eventually(
+                () -> assertThat(get(admin.describeCluster().nodes())).hasSize(nodes));
     }
 
     private static Integer[] upTo(int nodes) {
@@ -202,7 +258,7 @@ class ScalingIT {
         Map<String, Object> config = Map.of("bootstrap.servers", cluster.bootstrap(), "acks", "all");
         try (KafkaProducer<Void, Long> producer =
                 new KafkaProducer<>(config, new VoidSerializer(), new LongSerializer())) {
-            for (int i = 0; i < MEGABYTES * 10; i++) {
+            for (int i = 0; i < megabytes * 10; i++) {
                 var unused = producer.send(new ProducerRecord<>(
                         "t", i % PARTITIONS, null, null, -1L, List.of(new RecordHeader("payload", payload))));
             }
@@ -219,11 +275,6 @@ class ScalingIT {
                 .all());
         RollingLoad load = new RollingLoad(cluster.bootstrap(), List.copyOf(ends().keySet()), PER_SECOND);
         awaitProgress(load);
-        long unused = load.longestGapMs();
-        List<Long> warming = load.latenciesMs();
-        assertThat(warming).isNotEmpty();
-        awaitProgress(load);
-        System.out.println("scaling: acknowledgements before: " + Figures.of(load.latenciesMs()));
         return load;
     }
 
@@ -241,7 +292,7 @@ class ScalingIT {
         cluster.eventually(() -> assertThat(load.unread()).isEmpty());
         assertThat(load.errors()).isEmpty();
         assertThat(ends().values().stream().mapToLong(it -> it).sum())
-                .isEqualTo(load.acknowledgements() + MEGABYTES * 10L);
+                .isEqualTo(load.acknowledgements() + megabytes * 10L);
     }
 
     /** A page's stream of events, which has to last; and a Kafka client that knows no other node. */
@@ -273,13 +324,30 @@ class ScalingIT {
         cluster.eventually(() -> assertThat(streamed.get()).isGreaterThan(already + PER_SECOND));
     }
 
-    /** As an operator before containers are removed: returns when the nodes with the highest ids are empty. */
-    private void scale(int nodes) throws Exception {
+    /** As an operator before containers are removed: returns when the nodes with the highest ids are empty. Returns the exit code. */
+    private int scale(int nodes) throws Exception {
         List<String> command = new ArrayList<>(NodeJvm.tailrace(NodeJvm.SMALL));
         command.addAll(List.of("scale", Integer.toString(nodes), "-s", cluster.address(1)));
-        Process scaling = new ProcessBuilder(command).inheritIO().start();
-        assertThat(scaling.waitFor(patience().toSeconds(), TimeUnit.SECONDS)).isTrue();
-        assertThat(scaling.exitValue()).isZero();
+        Process scaling = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(dir.resolve("scale").toFile())
+                .start();
+        try {
+            await().atMost(patience())
+                    .pollInterval(Duration.ofMillis(200))
+                    .ignoreExceptions()
+                    .until(() -> {
+                        seen.addAll(replicas(described()));
+                        return !scaling.isAlive();
+                    });
+            return scaling.exitValue();
+        } finally {
+            scaling.destroy();
+        }
+    }
+
+    private String scaleOutput() throws Exception {
+        return Files.readString(dir.resolve("scale"));
     }
 
     /** As a hook of a container platform. */
@@ -302,11 +370,45 @@ class ScalingIT {
     }
 
     /** A step of the cluster begins: what is copied from now on counts for it. */
-    private void begin() throws Exception {
+    private void begin(RollingLoad load) throws Exception {
+        if (BASELINE_SECONDS > 0) {
+            awaitProgress(load, BASELINE_SECONDS);
+            List<Long> unused = load.latenciesMs();
+            awaitProgress(load, BASELINE_SECONDS);
+            System.out.println("scaling: at rest: acknowledgements " + Figures.of(load.latenciesMs()));
+        }
+        long unusedGap = load.longestGapMs();
+        List<Long> unusedLatencies = load.latenciesMs();
         before = replicas(described());
         seen.clear();
         seen.addAll(before);
         stepNanos = System.nanoTime();
+    }
+
+    /** Partitions are equally large, so the number of copies stands for their bytes. */
+    private void assertFewestCopies() throws Exception {
+        Set<String> after = replicas(described());
+        long fewest = IntStream.rangeClosed(1, cluster.size())
+                .mapToLong(node -> Math.max(0, count(after, node) - count(before, node)))
+                .sum();
+        System.out.println("scaling: the minimum is " + fewest + " replicas");
+        assertThat((double) (seen.size() - before.size())).isLessThanOrEqualTo(1.1 * fewest);
+    }
+
+    private static long count(Set<String> replicas, int node) {
+        return replicas.stream().filter(it -> it.endsWith("@" + node)).count();
+    }
+
+    private void assertAtRest() throws Exception {
+        if (AT_REST.isPositive()) {
+            Set<String> placed = replicas(described());
+            await().during(AT_REST)
+                    .atMost(AT_REST.plusSeconds(60))
+                    .pollInterval(Duration.ofSeconds(1))
+                    .failFast(() -> assertThat(replicas(described())).isEqualTo(placed))
+                    .until(() -> true);
+            System.out.println("scaling: no replica moved for " + AT_REST.toSeconds() + " s");
+        }
     }
 
     private static Set<String> replicas(List<TopicPartitionInfo> partitions) {
@@ -364,8 +466,13 @@ class ScalingIT {
     }
 
     private void awaitProgress(RollingLoad load) {
+        awaitProgress(load, 1);
+    }
+
+    private void awaitProgress(RollingLoad load, int seconds) {
         long already = load.acknowledgements();
-        cluster.eventually(() -> assertThat(load.acknowledgements()).isGreaterThan(already + PER_SECOND));
+        cluster.eventually(
+                () -> assertThat(load.acknowledgements()).isGreaterThan(already + (long) seconds * PER_SECOND));
     }
 
     private List<TopicPartitionInfo> described() throws Exception {
