@@ -19,8 +19,9 @@ import org.apache.kafka.common.TopicPartition;
  *         .subscribe().with(lag -> log.info("records to go: {}", lag));
  * }</pre>
  *
- * <p>Nothing happens before somebody subscribes. What brokers refuse fails at once with what they said, such as {@link org.apache.kafka.common.errors.TopicExistsException}; brokers that are away are waited for, as
- * long as {@link ClientOptions#deliveryTimeout} says. Safe from any thread.
+ * <p>Nothing happens before a subscription. A request that a broker rejects fails at once with the broker's error, such as
+ * {@link org.apache.kafka.common.errors.TopicExistsException}. It waits for unreachable brokers up to
+ * {@link ClientOptions#deliveryTimeout}. Safe from any thread.
  */
 public final class Admin {
 
@@ -67,12 +68,12 @@ public final class Admin {
         return bridge.uni(topics::names);
     }
 
-    /** Partitions, who leads them, and who has copies. */
+    /** The topic's partitions, with their leaders and replicas. */
     public Uni<TopicDescription> topic(String name) {
         return bridge.uni(() -> topics.describe(name));
     }
 
-    /** With as many copies, and the settings, that brokers give to topics unless told. */
+    /** Creates a topic with the brokers' default replication factor and settings. */
     public Uni<Void> createTopic(String name, int partitions) {
         return createTopic(name, partitions, -1, Map.of());
     }
@@ -80,7 +81,7 @@ public final class Admin {
     /**
      * Creates a topic.
      *
-     * @param replicas of each partition; -1 for as many as brokers give unless told
+     * @param replicas of each partition; -1 for the brokers' default
      * @param settings such as {@code retention.ms}
      */
     public Uni<Void> createTopic(String name, int partitions, int replicas, Map<String, String> settings) {
@@ -108,7 +109,7 @@ public final class Admin {
 
     // Settings
 
-    /** What holds for the topic, whoever has set it. */
+    /** The topic's effective settings, including defaults. */
     public Uni<Map<String, String>> topicSettings(String topic) {
         return bridge.uni(() -> topics.settings(TopicRequests.TOPIC, topic));
     }

@@ -13,7 +13,10 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CorruptRecordException;
 
-/** What brokers have sent and nobody has taken yet, packed as it came. Partitions take turns, so that a large one keeps no other waiting. Pure. */
+/**
+ * Fetched records that the application has not taken yet, still compressed. Partitions take turns, so that a large one delays no
+ * other. Pure.
+ */
 final class Arrived {
 
     /** What came of one partition. */
@@ -55,7 +58,7 @@ final class Arrived {
     /**
      * Unpacks the next records: until they have that many bytes, or there are no more.
      *
-     * @param skips told of a batch that cannot be read; whether to go past it
+     * @param skips receives an unreadable batch, and returns whether to skip it
      * @throws CorruptRecordException if it does not; what was unpacked before is in the list
      */
     void take(int bytes, Predicate<KafkaException> skips, List<RawRecords> into) {

@@ -5,7 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import org.jspecify.annotations.Nullable;
 
-/** Who has asked for something that is not there yet: one at a time, who is answered once. On the client's context only. */
+/** The one caller that waits for a value; it is answered once. It runs only on the client's context. */
 final class Asker<T> {
 
     private @Nullable Promise<T> asked;
@@ -21,7 +21,7 @@ final class Asker<T> {
         return mine.future();
     }
 
-    /** @return false if nobody waits */
+    /** @return false if no caller waits */
     boolean answer(T what) {
         Promise<T> mine = take();
         if (mine != null) {
@@ -37,12 +37,12 @@ final class Asker<T> {
         }
     }
 
-    /** Nobody waits any more. */
+    /** The caller stops waiting. */
     void leave() {
         asked = null;
     }
 
-    /** Whoever is answered may ask again at once. */
+    /** An answered caller may ask again at once. */
     private @Nullable Promise<T> take() {
         Promise<T> mine = asked;
         asked = null;

@@ -8,8 +8,8 @@ import io.vertx.core.Vertx;
 import java.util.function.Supplier;
 
 /**
- * From futures on the client's context to {@code Uni}s on the context of whoever subscribes. Who subscribes on none gets answers on a context that is there for such users: what they do with them holds up no
- * connection.
+ * Turns futures on the client's context into {@code Uni}s on the subscriber's context. Subscribers without a context get results
+ * on a separate one, so that their work delays no connection.
  */
 final class Bridge {
 
@@ -32,7 +32,7 @@ final class Bridge {
         return traces;
     }
 
-    /** Where answers go to who is calling now. */
+    /** The context for results of the current caller. */
     Context caller() {
         Context current = Vertx.currentContext();
         return current == null ? forOthers : current;

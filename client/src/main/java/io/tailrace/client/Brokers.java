@@ -30,7 +30,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as this client knows it: who leads what, and who coordinates whom. On the client's context only. */
+/** The cluster as this client knows it: brokers, leaders and coordinators. It runs only on the client's context. */
 final class Brokers {
 
     private static final int METADATA_VERSION = 12;
@@ -48,7 +48,7 @@ final class Brokers {
     /**
      * A topic.
      *
-     * @param leaders node ids by partition; -1 where nobody leads
+     * @param leaders node ids by partition; -1 for a partition without a leader
      */
     record TopicView(List<Integer> leaders) {}
 
@@ -92,7 +92,7 @@ final class Brokers {
 
     // Connections
 
-    /** Some broker: one that is connected, else the next of those that the client was told of or has heard of. */
+    /** Any broker: a connected one, else the next of the configured or discovered ones. */
     Future<Connection> any() {
         Future<Connection> ready = connections.ready(Connections.ASK);
         if (ready != null) {
@@ -162,7 +162,7 @@ final class Brokers {
         return known;
     }
 
-    /** The leader of a partition; null if the topic has to be asked for first, -1 if nobody leads. */
+    /** The leader of a partition; null if the topic's metadata is not known yet, -1 if it has no leader. */
     @Nullable
     Integer leader(TopicPartition partition) {
         Future<TopicView> known = topics.get(partition.topic());
@@ -228,7 +228,7 @@ final class Brokers {
         });
     }
 
-    /** As a broker tells it now, with the error of the topic if there is one. */
+    /** The topic's current metadata from a broker, with its error if there is one. */
     Future<MetadataResponseTopic> describe(String name) {
         return ask(List.of(new MetadataRequestTopic().setName(name)), false)
                 .map(answer -> answer.topics().iterator().next());
@@ -245,7 +245,7 @@ final class Brokers {
         });
     }
 
-    /** Who takes changes of topics. Some brokers hand them on, some do not. */
+    /** The broker for changes of topics. Not all brokers forward such requests. */
     Future<Connection> controller() {
         return ask(List.of(), false).compose(answer -> node(answer.controllerId(), Connections.ASK));
     }
@@ -303,7 +303,7 @@ final class Brokers {
         return new TopicView(List.of(leaders));
     }
 
-    /** What is known stays in use until the answer is there. An error is left to those who use the topic. */
+    /** The old metadata stays in use until the response arrives. Users of the topic handle any error. */
     private void refresh() {
         List<MetadataRequestTopic> known = topics.entrySet().stream()
                 .filter(topic -> topic.getValue().succeeded())

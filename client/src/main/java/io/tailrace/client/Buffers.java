@@ -34,7 +34,7 @@ final class Buffers {
         return used == null ? ByteBuffer.allocate(1 << bits) : used.clear();
     }
 
-    /** Nobody reads or writes it any more. */
+    /** The buffer is no longer read or written. */
     void giveBack(ByteBuffer used) {
         int bits = Integer.numberOfTrailingZeros(used.capacity());
         if (Integer.bitCount(used.capacity()) == 1

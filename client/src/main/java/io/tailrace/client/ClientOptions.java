@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.common.record.internal.CompressionType;
 
-/** What a {@link TailraceClient} is told once. Immutable; begin with {@link #of}. */
+/** The options of a {@link TailraceClient}. Immutable; start with {@link #of}. */
 public final class ClientOptions extends KafkasCompression<CompressionType> {
 
     private final Values values;

@@ -21,7 +21,7 @@ import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.JaasContext;
 import org.jspecify.annotations.Nullable;
 
-/** How a client encrypts, and who it is. Immutable. */
+/** The encryption and credentials of a client. Immutable. */
 public final class ClientSecurity {
 
     /**
@@ -71,7 +71,7 @@ public final class ClientSecurity {
         return new ClientSecurity(null, Optional.empty(), null);
     }
 
-    /** TLS with brokers whose certificates the JVM believes. */
+    /** TLS with the JVM's default trust store. */
     public static ClientSecurity encrypted() {
         return new ClientSecurity(new Encryption(HOST_NAMES, null, null, null), Optional.empty(), null);
     }

@@ -98,7 +98,7 @@ final class Connection {
         socket.closeHandler(gone -> onClosed());
     }
 
-    /** Ready when the broker has said what it speaks, and knows who speaks. */
+    /** Completes when the broker has listed its API versions and the client has logged in. */
     static Future<Connection> ready(
             Vertx vertx,
             VertxInside inside,

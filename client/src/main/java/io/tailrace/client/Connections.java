@@ -167,7 +167,7 @@ final class Connections {
                 : Future.failedFuture(refused);
     }
 
-    /** Brokers end a connection with its login: whoever asks later gets a new one, with a new login. */
+    /** Brokers close a connection when its login expires. Later requests get a new connection, with a new login. */
     private void replaceBefore(long endMs, Line line, Future<Connection> made, Connection connection) {
         long timer = vertx.setTimer(Math.max(1, endMs * 8 / 10), due -> {
             lines.remove(line, made);

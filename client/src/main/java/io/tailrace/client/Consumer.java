@@ -60,8 +60,9 @@ public final class Consumer<K, V> {
     /**
      * A consumer that goes past what cannot be read, where this one's streams fail. In a group what is skipped counts as acknowledged.
      *
-     * @param told first, of each: a {@link RecordDeserializationException} has the record's bytes, for a dead letter; a {@link org.apache.kafka.common.errors.CorruptRecordException} stands for a batch that
-     *     is damaged in the broker's log. May be called on an event loop, which is not to be blocked
+     * @param told receives each failure first. A {@link RecordDeserializationException} has the record's bytes, for a dead
+     *     letter; a {@link org.apache.kafka.common.errors.CorruptRecordException} stands for a batch that is damaged in the
+     *     broker's log. It may be called on an event loop, which must not be blocked
      */
     public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> told) {
         return new Consumer<>(vertx, bridge, brokers, lifecycle, options, records.skipping(told));
@@ -223,7 +224,8 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Reads records as a member of the group, changes them and writes others, exactly once: what is written, and that a record has been dealt with, can be seen together or not at all, whoever is killed meanwhile.
+     * Reads records as a member of the group, transforms them and writes the results exactly once. The results and the committed
+     * offsets become visible together or not at all, even if a client or broker is killed.
      *
      * <pre>{@code
      * consumer.processInTransactions(Membership.of("billing", "orders"), producer,

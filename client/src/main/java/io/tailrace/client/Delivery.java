@@ -44,8 +44,9 @@ public final class Delivery<K, V> {
     }
 
     /**
-     * The record has been dealt with. Committed soon, at the latest when the stream ends or the partition goes to another member. If it has gone there already, the record comes again there, and a line in
-     * the log says so; {@link #tryAcknowledge} tells the caller.
+     * Marks the record as processed. It is committed soon, at the latest when the stream ends or the partition goes to another
+     * member. If the partition has gone already, that member gets the record again and the client logs it;
+     * {@link #tryAcknowledge} reports that to the caller.
      */
     public void acknowledge() {
         warnIfLate(tryAcknowledge());

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hostNames how they are checked; empty if they are not
  * @param keys what the client shows; null for nothing
- * @param trusted whom it believes; null for those whom the JVM believes
+ * @param trusted the trusted certificates; null for the JVM's defaults
  * @param given a {@link ClientSSLOptions}, with all that it says; null if there is none, as with Vert.x 4, which has no such class
  */
 record Encryption(

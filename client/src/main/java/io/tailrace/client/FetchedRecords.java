@@ -12,7 +12,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * All that a broker sent of one partition, without what was aborted. For those who ask brokers themselves. Pure.
+ * The records that a broker sent for one partition, without aborted ones. For code that sends its own fetch requests. Pure.
  *
  * @param nextOffset to fetch from next; greater than that of the last record where markers or aborted records come after it
  */

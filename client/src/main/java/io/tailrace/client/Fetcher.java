@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  */
 final class Fetcher {
 
-    /** Whose partitions they are. */
+    /** The source of the partitions. */
     enum Owner {
-        /** Who reads chose them: what is not there is a mistake. */
+        /** The application chose them, so a missing one is an error. */
         USER,
         /** A group hands them out and takes them back: it goes on where there is something. */
         GROUP
@@ -112,7 +112,7 @@ final class Fetcher {
         brokers.release(fetches);
     }
 
-    /** Asks those leaders who are not asked already, and of whom all that they sent has been taken. */
+    /** Fetches from each leader that has no open request and no unconsumed records. */
     void fetch() {
         if (ended) {
             return;

@@ -10,15 +10,16 @@ import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells wrong settings from brokers that are away. As long as no broker has ever answered, a name that nobody knows, a certificate that is not trusted or a connection that ends without an answer are no
- * passing trouble: after some seconds the client says what is wrong. Once a broker has answered, the settings are right, and all trouble may pass. Pure.
+ * Distinguishes wrong settings from unreachable brokers. Until a broker has answered once, an unknown host, an untrusted
+ * certificate or a connection that closes without a response counts as permanent. After some seconds the client reports the
+ * cause. After the first response the settings are known to be right, and all failures count as temporary. Pure.
  */
 final class FirstContact {
 
     /** Time to try the other brokers, and for a name that has only just been registered. */
     private static final long DOUBT_MS = 4_000;
 
-    /** For all who wait to hear it; then the client tries anew for those who come later. */
+    /** How long the failure is reported to callers; later ones cause a new attempt. */
     private static final long VERDICT_MS = 2_000;
 
     private boolean isMade;

@@ -29,7 +29,10 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
-/** What members of a classic group tell each other, and how their leader shares out partitions: with the assignors of Kafka's own clients, so that all of them agree. Pure. */
+/**
+ * The subscriptions and assignments of a classic group, and how its leader assigns partitions. It uses the assignors of Kafka's
+ * own clients, so that all members agree. Pure.
+ */
 final class GroupAssignment {
 
     static final String COOPERATIVE = CooperativeStickyAssignor.COOPERATIVE_STICKY_ASSIGNOR_NAME;
@@ -73,7 +76,7 @@ final class GroupAssignment {
         return subscription;
     }
 
-    /** All that somebody in the group wants. */
+    /** All topics that any member subscribes to. */
     static Set<String> topics(List<JoinGroupResponseMember> members) {
         Set<String> topics = new HashSet<>();
         members.forEach(member -> topics.addAll(subscription(member).topics()));

@@ -112,8 +112,8 @@ final class GroupCommits {
     }
 
     /**
-     * @param seat of a member, who waits for what is being committed in transactions; others get what was committed before
-     * @param held told of partitions for which that is so
+     * @param seat of a member, which waits for offsets in open transactions; other callers get the offsets committed before
+     * @param held receives the partitions with such offsets
      */
     private Future<Map<TopicPartition, Long>> committed(
             Collection<TopicPartition> partitions, @Nullable Seat seat, BiConsumer<TopicPartition, Throwable> held) {
@@ -160,7 +160,7 @@ final class GroupCommits {
         return committed;
     }
 
-    /** Brokers before Kafka 3.0, and others that have no newer version, tell of one group at a time. */
+    /** Brokers before Kafka 3.0, and others without a newer version, answer for one group at a time. */
     private Future<Map<TopicPartition, Long>> committedOfOne(
             Connection connection,
             Map<String, List<Integer>> partitions,

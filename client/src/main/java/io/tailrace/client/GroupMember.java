@@ -36,7 +36,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     /** Records of one partition, and where to note that they are done. */
     record Delivered(RawRecords records, AckLedger ledger) {}
 
-    /** @param topic of which it is a partition: one that is deleted and made anew has another id and another log */
+    /** @param topic the id of the partition's topic; a recreated topic has another id and another log */
     private record Owned(Uuid topic, AckLedger ledger) {}
 
     private static final Logger log = LoggerFactory.getLogger(GroupMember.class);
@@ -64,7 +64,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private final RegularCommits regularCommits;
     private final Map<TopicPartition, Owned> owned = new HashMap<>();
 
-    /** Who wants nothing of a partition for a while. */
+    /** The holders that have paused each partition. */
     private final Map<TopicPartition, Set<Object>> holders = new HashMap<>();
 
     private GroupProtocol protocol;
@@ -79,7 +79,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private boolean isEnding;
     private @Nullable Future<Void> left;
 
-    /** @param user where the program is told of its partitions */
+    /** @param user notifies the program of its partitions */
     GroupMember(
             Vertx vertx,
             Bridge bridge,
@@ -172,7 +172,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return Future.join(leaving, told);
     }
 
-    /** Commits what is acknowledged, and tells the group. */
+    /** Commits acknowledged records and leaves the group. */
     Future<Void> leave() {
         if (left == null) {
             isEnding = true;
@@ -194,7 +194,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return left;
     }
 
-    /** Nobody waits for a member that has found no coordinator yet. */
+    /** The group does not wait for a member that has found no coordinator yet. */
     private Future<Void> tellGroup() {
         Future<Void> told = protocol.leave();
         return wasMember || brokers.knowsCoordinator(membership.group()) ? told : Future.succeededFuture();
@@ -314,7 +314,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 });
     }
 
-    /** Nobody would know otherwise why nothing comes of them. */
+    /** Logs why assigned partitions cannot be read yet, which would be invisible otherwise. */
     private void tellWhatIsLate(Map<TopicPartition, Uuid> aim, @Nullable Throwable why) {
         Set<TopicPartition> late = new HashSet<>(aim.keySet());
         late.removeAll(owned.keySet());

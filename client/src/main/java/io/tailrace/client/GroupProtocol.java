@@ -38,7 +38,7 @@ interface GroupProtocol {
      *
      * @param epoch or generation
      * @param instanceId of a static member
-     * @param isChecked whether the coordinator tells committed offsets only to members with the right epoch, if they say who they are
+     * @param isChecked whether the coordinator checks the epoch of a member that fetches committed offsets
      */
     record Seat(String memberId, int epoch, @Nullable String instanceId, boolean isChecked) {
 

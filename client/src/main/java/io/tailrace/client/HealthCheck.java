@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 /** Asks brokers where partitions end, and compares that with how far streams are. On the client's context only. */
 final class HealthCheck {
 
-    /** Whoever asks for health has little patience. */
+    /** Health checks need a quick answer. */
     private static final Duration AT_MOST = Duration.ofSeconds(3);
 
     private static final Future<Long> UNKNOWN = Future.failedFuture("not asked");

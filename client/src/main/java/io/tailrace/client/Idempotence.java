@@ -9,7 +9,10 @@ import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Somebody new whenever brokers have lost count: enough to write each record once. On the client's context only. */
+/**
+ * Gets a new producer id whenever brokers have lost the sequence, which is enough to write each record once. It runs only on the
+ * client's context.
+ */
 final class Idempotence implements Identities {
 
     static final int INIT_PRODUCER_ID_VERSION = 4;

@@ -6,7 +6,7 @@ import io.vertx.core.Future;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** Who a {@link Writer} is to brokers. On the client's context only. */
+/** Supplies the producer id and epoch of a {@link Writer}. It runs only on the client's context. */
 interface Identities {
 
     /** Asked before the first batch for a partition, and again after {@link #renounce}. */

@@ -17,7 +17,10 @@ import java.util.Base64;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.jspecify.annotations.Nullable;
 
-/** Tokens that a log-in service gives to who knows a secret (RFC 6749, client credentials). One is used until most of its time is over. */
+/**
+ * Gets tokens from a login service with a client secret (RFC 6749, client credentials). A token is used until most of its
+ * lifetime is over.
+ */
 final class IssuedTokens implements Tokens {
 
     private static final long TIMEOUT_MS = 10_000;

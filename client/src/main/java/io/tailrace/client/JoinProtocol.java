@@ -27,8 +27,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The classic protocol, which Kafka had alone before 4.0: whenever something changes all members join anew, and one of them shares out the partitions. Where all members can, each keeps working on what it has meanwhile
- * (KIP-429); in a group with members that cannot, this one gives back all it has first, as they do. On the client's context only.
+ * The classic group protocol, the only one before Kafka 4.0. After every change all members rejoin, and one of them assigns the
+ * partitions. If all members support it, each keeps working on its partitions meanwhile (KIP-429). Otherwise this member first
+ * releases all of them, like the others. It runs only on the client's context.
  */
 final class JoinProtocol implements GroupProtocol {
 
@@ -321,7 +322,7 @@ final class JoinProtocol implements GroupProtocol {
                 });
     }
 
-    /** Partitions that were added are shared out when all have joined anew. */
+    /** Added partitions are assigned when all members have rejoined. */
     private void look() {
         Shared before = shared;
         if (before != null && !before.topics().isEmpty() && ++beats % BEATS_TO_LOOK == 0) {

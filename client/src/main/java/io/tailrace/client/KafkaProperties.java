@@ -104,7 +104,7 @@ public final class KafkaProperties {
         return made;
     }
 
-    @SuppressWarnings("unchecked") // whoever names a class knows what it is for
+    @SuppressWarnings("unchecked") // the user that names a class is responsible for its type
     private <T> T make(String name, Class<?> usual) {
         Object given = all.getOrDefault(name, usual);
         try {

@@ -27,10 +27,10 @@ final class Lifecycle {
         /** Begins nothing new, and completes when all that has begun is done. */
         Future<Void> finish();
 
-        /** Ends at once. Whatever is left fails with the cause; completes when brokers have been told what they should know. */
+        /** Stops at once. Remaining work fails with the cause. Completes when the brokers have been notified. */
         Future<Void> stop(Throwable cause);
 
-        /** As {@link #stop}, because Vert.x closes. A stream without an end completes: that a program is deployed anew is no failure. */
+        /** As {@link #stop}, because Vert.x closes. An endless stream completes normally, since a redeployment is no failure. */
         default Future<Void> stopWithVertx(Throwable cause) {
             return stop(cause);
         }

@@ -101,7 +101,7 @@ public final class Membership {
      * Calls back with all partitions that the stream has, whenever it gets some or gives some back. When a partition is among them for the first time its beginning is known: a stream that starts at {@link Start#latest}
      * gets all records that are written from then on.
      *
-     * @param told on the Vert.x context that subscribes
+     * @param told called on the Vert.x context that subscribes
      */
     public Membership onPartitions(Consumer<? super Set<TopicPartition>> told) {
         return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, steering, told);

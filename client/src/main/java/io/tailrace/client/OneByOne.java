@@ -29,7 +29,7 @@ final class OneByOne<T> extends AbstractMulti<T> {
         portions.subscribe().withSubscriber(new Handing<>(subscriber));
     }
 
-    /** Whoever comes with news while another thread hands out leaves the work to that one. */
+    /** If another thread is already emitting items, a thread with new ones leaves the work to it. */
     private static final class Handing<T> implements MultiSubscriber<Iterator<@Nullable T>>, Subscription {
 
         private final MultiSubscriber<? super T> subscriber;

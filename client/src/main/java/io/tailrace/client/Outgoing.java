@@ -32,7 +32,7 @@ final class Outgoing {
     final Header[] headers;
     final int sizeBytes;
 
-    /** Who is told; null when that has been done. */
+    /** Receives the outcome; null after that. */
     private @Nullable Receipt receipt;
 
     Outgoing(
@@ -59,7 +59,7 @@ final class Outgoing {
         receipt = who;
     }
 
-    /** Whoever is to be told what became of it, which is done once; null if it has been. */
+    /** Takes the receiver of the outcome, once; null after that. */
     @Nullable
     Receipt takeReceipt() {
         Receipt mine = receipt;

@@ -21,11 +21,12 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a broker sent of one partition, without what was aborted. Unpacked as far as somebody asks for it, so that a small answer that is large when unpacked takes no more room than what is read of it. Pure.
+ * The records that a broker sent for one partition, without aborted ones. They are decompressed on demand, so only the records
+ * that are read take their full size. Pure.
  */
 final class PackedRecords {
 
-    /** Where somebody asks for all there is, nobody knows yet how much that will be. */
+    /** The assumed size when the caller asks for all records. */
     private static final int LIKELY_BYTES = 256 << 10;
 
     private final TopicPartition partition;

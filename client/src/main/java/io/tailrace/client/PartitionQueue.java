@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionQueue {
 
-    /** Who writes: brokers count the records of each. */
+    /** The producer id and epoch; brokers count sequences for each. */
     record Identity(long producerId, short epoch) {}
 
     /**
@@ -60,7 +60,7 @@ final class PartitionQueue {
         return isIdentified;
     }
 
-    /** Counts from 0 as somebody new, and goes on counting as somebody who is known. */
+    /** Starts at sequence 0 for a new identity, and continues for a known one. */
     void identify(Identity mine) {
         if (!mine.equals(identity)) {
             identity = mine;
@@ -157,7 +157,7 @@ final class PartitionQueue {
         return take().records();
     }
 
-    /** Nobody knows whether the batch is in the log, or the broker has lost count: what follows is written as somebody new. */
+    /** The batch's outcome is unknown, or the broker has lost the sequence. Later records are written with a new identity. */
     List<Outgoing> lost() {
         identity = null;
         isIdentified = false;

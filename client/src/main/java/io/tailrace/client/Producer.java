@@ -33,7 +33,7 @@ public final class Producer<K, V> {
     /** Makes what brings the transactions of one id to brokers. */
     interface Transactions {
 
-        /** @param id null for one that nobody else has */
+        /** @param id null for a unique one */
         Transactor of(@Nullable String id, Duration longest);
     }
 
@@ -102,9 +102,11 @@ public final class Producer<K, V> {
      * <p>The transactions of a producer run one after the other, and each takes some milliseconds more than a {@code send}: put many records into one, or use several producers. To read from a group, change and write
      * there is {@link Processing#inTransactions}, which does so.
      *
-     * @return what the work returned, once the transaction is committed. Fails with the work, or with what kept brokers from committing. The transaction has been aborted then, and can be tried again: it begins anew for
-     *     each subscriber. Two failures are for good: {@link org.apache.kafka.common.errors.ProducerFencedException}, when another producer has begun with the same transactional id; and {@link
-     *     org.apache.kafka.clients.consumer.CommitFailedException}, when a record that was acknowledged is another member's by now, or comes again
+     * @return the result of the work, once the transaction is committed. If the work or the commit fails, the transaction is
+     *     aborted and can be retried: each subscription starts a new one. Two failures are permanent:
+     *     {@link org.apache.kafka.common.errors.ProducerFencedException}, when another producer has started with the same
+     *     transactional id; and {@link org.apache.kafka.clients.consumer.CommitFailedException}, when an acknowledged record now
+     *     belongs to another member or is delivered again
      */
     public <T> Uni<T> inTransaction(Function<OpenTransaction<K, V>, Uni<T>> work) {
         return Uni.createFrom().deferred(() -> new TransactedWork(bridge, bridge.caller(), transactor)
@@ -112,9 +114,10 @@ public final class Producer<K, V> {
     }
 
     /**
-     * The same producer, with transactions under an id that stays the same when the program is started anew: the first of them ends what was left open, where readers would wait for that for a minute otherwise, and
-     * fences a former instance that still runs. Members of a group wait too, if it holds their offsets: whoever reads with {@link Consumer#join} and acknowledges in transactions begins with an empty one. {@link
-     * Processing#inTransactions} does so.
+     * The same producer, with a transactional id that survives restarts of the program. Its first transaction fences a former
+     * instance and ends any transaction that was left open, which readers would otherwise wait a minute for. Group members also
+     * wait if that transaction holds their offsets. So a program that reads with {@link Consumer#join} and acknowledges in
+     * transactions should start with an empty transaction. {@link Processing#inTransactions} does so.
      *
      * @param id of one running instance
      * @param atMost how long a transaction may take before it is aborted; 45 seconds unless said

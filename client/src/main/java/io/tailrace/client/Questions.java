@@ -40,7 +40,7 @@ final class Questions {
                 });
     }
 
-    /** As a broker tells it in an answer. */
+    /** The exception for an error code in a broker's response. */
     static @Nullable Throwable refusal(short code, @Nullable String message) {
         return code == Errors.NONE.code() ? null : Errors.forCode(code).exception(message);
     }

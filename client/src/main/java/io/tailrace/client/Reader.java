@@ -40,7 +40,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
     private boolean isBounded;
     private boolean ended;
 
-    /** @param skips told of a batch that cannot be read; whether to go past it */
+    /** @param skips receives an unreadable batch, and returns whether to skip it */
     Reader(Vertx vertx, Brokers brokers, ClientOptions options, Fetcher.Owner owner, Predicate<KafkaException> skips) {
         this.skips = skips;
         this.fetcher = new Fetcher(vertx, brokers, options, owner, cursors, arrived, this::deliver, this::fail);
@@ -126,7 +126,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
 
     // How it ends
 
-    /** Nobody reads any more. */
+    /** The subscriber has stopped reading. */
     void cancel() {
         asker.leave();
         end();

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 
-/** Shows a broker who the client is, by SASL (KIP-43, KIP-152): PLAIN, OAUTHBEARER, or SCRAM with the client side of kafka-clients. */
+/** Logs in to a broker by SASL (KIP-43, KIP-152): PLAIN, OAUTHBEARER, or SCRAM with the client side of kafka-clients. */
 final class SaslLogin {
 
     private static final String PLAIN = "PLAIN";

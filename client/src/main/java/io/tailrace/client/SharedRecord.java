@@ -8,8 +8,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 /**
  * A record that a share group has locked for this member. Others get it if nothing is said of it in time, or if the member ends.
  *
- * <p>Each method acts at once, whether anybody subscribes to what it returns or not: that completes when the broker has written it down, and fails if the record was not this member's any more. From any thread;
- * what is said first counts, but {@link #renew} may be said before it and again.
+ * <p>Each method acts at once, even without a subscription to its result. The result completes when the broker has saved the
+ * outcome, and fails if this member no longer held the record. Safe from any thread. The first outcome counts; {@link #renew} may
+ * be called repeatedly before it.
  */
 public final class SharedRecord<K, V> {
 
@@ -29,7 +30,7 @@ public final class SharedRecord<K, V> {
         return record;
     }
 
-    /** For the how manieth time somebody gets it; 1 for the first. */
+    /** How often the record has been delivered; 1 for the first time. */
     public int deliveries() {
         return deliveries;
     }
@@ -39,12 +40,12 @@ public final class SharedRecord<K, V> {
         return say(SharingSession.ACCEPT);
     }
 
-    /** Somebody is to have it again: this member or another. */
+    /** Has the record delivered again, to this member or another. */
     public Uni<Void> release() {
         return say(SharingSession.RELEASE);
     }
 
-    /** Nobody is to have it again. It goes to the dead letters if the group has some. */
+    /** The record is not delivered again. It goes to the dead letters if the group has some. */
     public Uni<Void> reject() {
         return say(SharingSession.REJECT);
     }

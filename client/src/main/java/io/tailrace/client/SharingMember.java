@@ -25,7 +25,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a share group (KIP-932): hears of the coordinator which partitions it reads, and gets records of their leaders whenever somebody asks for some. On the client's context only.
+ * One member of a share group (KIP-932). It gets its partitions from the coordinator, and fetches records from their leaders on
+ * demand. It runs only on the client's context.
  */
 final class SharingMember implements Lifecycle.Part {
 
@@ -202,7 +203,7 @@ final class SharingMember implements Lifecycle.Part {
 
     // Records
 
-    /** Whether somebody waits for records: none are locked for nobody. */
+    /** Whether the subscriber waits for records; none are locked without demand. */
     boolean wantsRecords() {
         return asker.isWaiting() && !isEnding;
     }

@@ -103,8 +103,8 @@ public final class TailraceClient {
     }
 
     /**
-     * Ends at once: members commit what is acknowledged and leave their groups, so that others, or this program started anew, get their partitions without waiting. What else is under way fails with an {@link
-     * IllegalStateException}: streams, and records that are not confirmed.
+     * Closes at once. Members commit acknowledged records and leave their groups, so other members or a restarted program get the
+     * partitions without waiting. Open streams and unconfirmed records fail with an {@link IllegalStateException}.
      */
     public Uni<Void> close() {
         return close(Duration.ZERO);

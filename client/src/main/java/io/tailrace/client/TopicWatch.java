@@ -40,8 +40,8 @@ final class TopicWatch {
     }
 
     /**
-     * @param wanted told of the topics at once, if their names are known, and whenever there are others
-     * @param failure told of what keeps the client from looking
+     * @param wanted receives the topics at once if their names are known, and after each change
+     * @param failure receives errors that prevent the lookup
      */
     void begin(Consumer<Set<String>> wanted, Consumer<Throwable> failure) {
         if (membership.pattern() != null) {

@@ -71,7 +71,7 @@ final class Traces {
         return tracer != null;
     }
 
-    /** Sends the record as a part of the trace of whoever subscribes. */
+    /** Sends the record as a part of the subscriber's trace. */
     <T> Uni<T> send(Context caller, ProducerRecord<?, ?> record, Supplier<Uni<T>> send) {
         return tracer == null ? send.get() : send(tracer, caller, record, send);
     }

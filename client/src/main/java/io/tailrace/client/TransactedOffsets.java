@@ -37,7 +37,7 @@ final class TransactedOffsets {
         foreign.add(new Foreign(group, Map.copyOf(offsets)));
     }
 
-    /** Tells the coordinators of the groups. It counts once the transaction is committed. */
+    /** Sends the offsets to the coordinators of their groups. They count once the transaction is committed. */
     Future<Void> commit(TransactionSession session) {
         for (Noted one = noted.poll(); one != null; one = noted.poll()) {
             acknowledged.computeIfAbsent(one.source(), first -> new TreeSet<>()).add(one.offset());
@@ -89,7 +89,7 @@ final class TransactedOffsets {
         positions.keySet().forEach(source -> source.ledger().isInTransaction(false));
     }
 
-    /** Nobody knows whether the transaction is committed: the members ask how far they have come, and go on from there. */
+    /** The transaction's outcome is unknown. The members fetch their committed offsets and continue from there. */
     void doubt() {
         positions.keySet().forEach(source -> source.member().readAgain(source.partition(), source.ledger()));
     }

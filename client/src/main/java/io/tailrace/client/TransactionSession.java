@@ -31,7 +31,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the coordinator of a transactional id is told (KIP-98, the first protocol of transactions, which all brokers speak). On the client's context only.
+ * Sends the requests of one transactional id to its coordinator. It uses the first protocol of transactions (KIP-98), which all
+ * brokers support. It runs only on the client's context.
  */
 final class TransactionSession implements Identities {
 
@@ -60,7 +61,7 @@ final class TransactionSession implements Identities {
     private final Set<TopicPartition> coming = new HashSet<>();
 
     /**
-     * @param isShared whether others may use the id too, as the same program started anew does; the last one to begin is right
+     * @param isShared whether other producers may use the id too, such as a restarted program; the newest one wins
      * @param timeout after which the coordinator aborts a transaction by itself
      */
     TransactionSession(Vertx vertx, Brokers brokers, String id, boolean isShared, Duration timeout) {
@@ -89,7 +90,7 @@ final class TransactionSession implements Identities {
             return Future.failedFuture(fenced);
         }
         Identity known = isShared && last != null ? last : NOBODY;
-        // Some brokers cannot check whether this is still the one who is right.
+        // Some brokers cannot check whether this producer is still the newest.
         return begin(known)
                 .recover(failure ->
                         failure instanceof UnsupportedVersionException ? begin(NOBODY) : Future.failedFuture(failure))
@@ -239,7 +240,7 @@ final class TransactionSession implements Identities {
             identity = null; // the next transaction gets the epoch
             return Future.succeededFuture();
         }
-        // Kafka takes one that begins anew and says who it was for fenced, unless its transaction has ended before.
+        // Kafka fences a producer that restarts with its old identity, unless its transaction has ended before.
         identity = isShared ? end(false).transform(ended -> begin()) : begin();
         return identity.mapEmpty();
     }

@@ -136,7 +136,7 @@ final class Transactor implements Lifecycle.Part {
                 .onFailure(failure -> turn.phase = Phase.OPEN);
     }
 
-    /** Nothing of it is ever read by those who read what is committed. What is being committed is left to be so. */
+    /** Aborts the transaction, so read_committed consumers never see its records. A commit that has started is left to finish. */
     Future<Void> abort(Turn turn, Throwable cause) {
         if (turn.phase != Phase.OPEN) {
             return Future.succeededFuture();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes the user's keys and values of bytes, and knows what is to be done where that fails.
  *
- * @param told of what is skipped; null to fail
+ * @param told receives skipped records; null to fail
  */
 record TypedRecords<K, V>(
         Deserializer<K> keys, Deserializer<V> values, @Nullable Consumer<? super KafkaException> told) {

@@ -30,7 +30,7 @@ interface VertxInside {
         void close();
     }
 
-    /** A context with an event loop, which nobody else uses. */
+    /** A new context with an event loop, for the caller alone. */
     Context newContext();
 
     /** As {@link #newContext}. What is opened on it stays open until it is closed, also while Vert.x closes. */
@@ -54,11 +54,11 @@ interface VertxInside {
 
     HttpClient newHttpClient();
 
-    /** Null if nobody measures. */
+    /** Null if metrics are off. */
     @Nullable
     Requests requestsTo(SocketAddress broker, String namespace);
 
-    /** Null if nobody traces. */
+    /** Null if tracing is off. */
     @Nullable
     VertxTracer<?, ?> tracer();
 

@@ -58,7 +58,7 @@ final class Writer implements Lifecycle.Part {
     /** Batches: each may take milliseconds, in which nothing else happens on the client's context. */
     private static final int COMPRESSED_PER_TURN = 4;
 
-    /** Nobody gets it: the senders have gone. */
+    /** The senders have cancelled, so none of them sees this exception. */
     private static final CancellationException CANCELLED = new CancellationException("the send was cancelled");
 
     /** Batches above it go out in several requests: some brokers take no request of more than a megabyte. */
@@ -81,7 +81,7 @@ final class Writer implements Lifecycle.Part {
 
     private long pendingBytes;
 
-    /** Who has something to write and waits for room, first come first served. */
+    /** Senders that wait for buffer space, first come first served. */
     private final Deque<Runnable> waitingForRoom = new ArrayDeque<>();
 
     private final List<Promise<Void>> waitingForAll = new ArrayList<>();
@@ -131,7 +131,7 @@ final class Writer implements Lifecycle.Part {
         return written.future();
     }
 
-    /** Whoever it {@linkplain Outgoing#isSentFor is sent for} hears what became of it. */
+    /** The outcome goes to the receiver that the record {@linkplain Outgoing#isSentFor is sent for}. */
     void write(Outgoing record) {
         Throwable refusal = refusal(record);
         if (refusal != null) {
@@ -468,7 +468,7 @@ final class Writer implements Lifecycle.Part {
         }
     }
 
-    /** Whether the batch is in the log is not known. What follows is written as somebody new. */
+    /** The batch's outcome is unknown. Later records are written with a new identity. */
     private void lose(PartitionQueue queue, Throwable cause) {
         identities.renounce(cause);
         fail(queue.lost(), cause);

@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that somebody put another certificate in place of one that a listener shows, or this node to others, as programs do that renew them, and has it read. What cannot be
- * used is told once, and the old one stays.
+ * Reloads the certificate of a listener or of this node when its file is replaced, as renewal tools do. An unusable file is
+ * logged once, and the old certificate stays.
  *
- * <p>Looks at the files' dates instead of asking the system to tell: that works for links and for volumes of other machines too.
+ * <p>It polls the files' dates instead of using system notifications, which also works for links and network volumes.
  */
 final class CertificateWatch {
 
@@ -69,7 +69,7 @@ final class CertificateWatch {
                 step();
                 return null;
             });
-            looked.onFailure(failure -> LOG.error("could not look whether certificates changed", failure))
+            looked.onFailure(failure -> LOG.error("could not check whether certificates changed", failure))
                     .onComplete(any -> lookLater(vertx));
         });
     }
@@ -89,7 +89,7 @@ final class CertificateWatch {
         read = there;
         try {
             live.readFilesAgain();
-            LOG.info("read certificates anew; files={}", there.keySet());
+            LOG.info("reloaded certificates; files={}", there.keySet());
         } catch (ConfigException unusable) {
             LOG.warn("listeners go on with the certificates that they have: {}", unusable.getMessage());
         }

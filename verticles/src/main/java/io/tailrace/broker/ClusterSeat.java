@@ -29,7 +29,7 @@ import java.util.function.IntConsumer;
  */
 final class ClusterSeat {
 
-    /** A voter needs an address; nobody dials it while there is no other voter. */
+    /** A voter needs an address; it is not dialled while there is no other voter. */
     private static final String NO_ADDRESS = "127.0.0.1:1";
 
     private final BrokerConfig config;
@@ -125,8 +125,8 @@ final class ClusterSeat {
     }
 
     /**
-     * @param ended told the id of each node whose process has ended, as its machine says
-     * @param silent told the id of each node that does not answer the leader of the metadata log
+     * @param ended receives the id of each node that its machine reports as ended
+     * @param silent receives the id of each node that does not answer the leader of the metadata log
      */
     void onTrouble(IntConsumer ended, IntConsumer silent) {
         if (transport instanceof QuorumTransport it) {

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says when there is too little room in a data directory for producers, and when there is enough again: as soon as somebody has looked, which the log
- * does before it appends. Safe from any thread.
+ * Logs when a data directory has too little space for producers, and when it has enough again. The log measures the space before
+ * it appends. Safe from any thread.
  */
 final class DiskSpace {
 
@@ -27,7 +27,7 @@ final class DiskSpace {
         this.minFreeBytes = config.minFreeBytes();
     }
 
-    /** Somebody has looked how much is free. */
+    /** Takes a measurement of the free space. */
     void seen(Path dir, long freeBytes) {
         boolean now = freeBytes < minFreeBytes;
         boolean before = Boolean.TRUE.equals(isShort.put(dir, now));

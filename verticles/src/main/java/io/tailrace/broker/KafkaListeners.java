@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where Kafka clients reach this node: what {@code listeners} says when the node starts, and from then on what is set at run time. New addresses
- * are opened first, then the cluster is told, then the old ones are closed, with time for what is in hand.
+ * The listeners for Kafka clients: those of {@code listeners} at the start, and later those that are set at run time. A change
+ * opens the new addresses, registers them with the cluster, and then closes the old ones after their open requests.
  *
  * <p>Any thread. One change is made after the other.
  */
@@ -42,7 +42,7 @@ final class KafkaListeners {
 
     private record Open(KafkaListener listener, int port) {}
 
-    /** @param announce tells the cluster where this node listens */
+    /** @param announce registers this node's addresses with the cluster */
     KafkaListeners(
             Vertx vertx,
             LiveConfig live,
@@ -58,7 +58,7 @@ final class KafkaListeners {
         this.announce = announce;
     }
 
-    /** Listens where the node was told to when it was started. Fails if one address is not to be had. */
+    /** Opens the listeners of the node's start. Fails if one address cannot be bound. */
     Future<?> listen(List<ListenerAddress> atStart) {
         Future<?> listening = open(atStart);
         return listening.onSuccess(any -> {

@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration of this node as it is now: what it was started with, and above that what was set with Kafka's tools since. Parts that can change
- * while they run ask here. Topics' defaults and the
- * throttles of replicas are not looked for here; those who keep to them read them from the image.
+ * The current configuration of this node: its start-up settings, overridden by those set with Kafka's tools since. Components
+ * that can change at run time read it here. Topic defaults and replica throttles are read from the cluster image instead.
  *
  * <p>Any thread.
  */
@@ -61,7 +60,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         return now;
     }
 
-    /** Tells of each change, on a thread that may wait. */
+    /** Reports each change, on a thread that may block. */
     void onChange(Consumer<BrokerConfig> listener) {
         listeners.add(listener);
     }
@@ -76,7 +75,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         Map<String, String> set =
                 over(image, image.configs(ConfigTarget.broker(atStart.node().id())));
         if (set.isEmpty() && now == atStart) {
-            return; // as on most nodes: reading anew takes time, and the start none
+            return; // the usual case; parsing again would slow the start
         }
         vertx.executeBlocking(() -> {
                     read(set);

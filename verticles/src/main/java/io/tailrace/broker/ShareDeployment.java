@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 record ShareDeployment(
         Vertx vertx, int nodeId, Bus bus, NodeMetadata metadata, LiveConfig live, NodeApis nodes, NodeCalls calls) {
 
-    /** @param deployed told of each verticle */
+    /** @param deployed receives each verticle */
     Future<?> start(Consumer<String> deployed) {
         MetadataView view = metadata.view();
         DeadLetterPorts deadLetters = new DeadLetterPorts(

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Who may do what, how much of it, and by what they are known: a part of the cluster's image. Immutable.
+ * Access rules, quotas and credentials: a part of the cluster's image. Immutable.
  *
  * @param acls the same object as in the image before if they did not change
  * @param credentials what a user's password is checked against, by user and SCRAM mechanism, in the words of {@link
  *     org.apache.kafka.common.security.scram.internals.ScramCredentialUtils}; and delegation tokens, by id
- * @param quotas by whom they are for, and the name of the quota
+ * @param quotas by entity, then by the name of the quota
  */
 public record AccessImage(
         Set<Acl> acls, Map<String, Map<String, String>> credentials, Map<QuotaEntity, Map<String, Double>> quotas) {
@@ -34,7 +34,7 @@ public record AccessImage(
                 .map(text -> DelegationToken.of(id, text));
     }
 
-    /** Credentials are nobody's business. */
+    /** Leaves out the credentials. */
     @Override
     public String toString() {
         return "AccessImage[" + acls.size() + " acls, " + credentials.size() + " users, " + quotas.size() + " quotas]";

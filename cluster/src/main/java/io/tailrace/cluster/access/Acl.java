@@ -11,10 +11,10 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * One rule: somebody may, or may not, do something to resources of a name (KIP-11, KIP-290).
+ * One rule that allows or denies a principal an operation on resources of a name (KIP-11, KIP-290).
  *
  * @param pattern LITERAL (where the name {@code *} stands for all) or PREFIXED
- * @param principal as {@code User:alice}; {@code User:*} is everybody
+ * @param principal as {@code User:alice}; {@code User:*} matches all users
  * @param host an address, a range of them such as {@code 10.1.0.0/16}, or {@code *}
  */
 public record Acl(

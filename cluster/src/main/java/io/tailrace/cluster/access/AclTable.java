@@ -58,7 +58,7 @@ public final class AclTable {
         }
     }
 
-    /** Who wants to do what. */
+    /** An operation that a user attempts. */
     private record Attempt(List<String> principals, String host, AclOperation operation) {
 
         boolean isDeniedBy(Acl rule) {
@@ -85,7 +85,7 @@ public final class AclTable {
     }
 
     /**
-     * @param principals who asks, as {@code User:alice}, and the groups of that user, as {@code Group:staff}
+     * @param principals the user, as {@code User:alice}, and its groups, as {@code Group:staff}
      * @param host the address that the request came from
      */
     public Verdict decide(
@@ -104,7 +104,7 @@ public final class AclTable {
     /**
      * The best that {@link #decide} could say for any name at all, whether or not there is a resource of that name (KIP-679).
      *
-     * @param principals who asks, as {@code User:alice}, and the groups of that user, as {@code Group:staff}
+     * @param principals the user, as {@code User:alice}, and its groups, as {@code Group:staff}
      * @param host the address that the request came from
      */
     public Verdict decideForAnyName(List<String> principals, String host, AclOperation operation, ResourceType type) {

@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
  *
  * <p>In the metadata log a token is a credential, of a mechanism that no user can have: so every release reads it.
  *
- * @param owner as whom the token logs in; principals are written as in {@code User:alice}
- * @param requester who made it
- * @param renewers who may renew it, beside the two
+ * @param owner the principal that the token logs in as, written as in {@code User:alice}
+ * @param requester the principal that created it
+ * @param renewers further principals that may renew it
  * @param issuedMs milliseconds since the epoch, as the others
  * @param mostMs until when it can be renewed
  */
@@ -35,7 +35,7 @@ public record DelegationToken(
         return new DelegationToken(id, owner, requester, renewers, issuedMs, mostMs, Math.min(whenMs, mostMs));
     }
 
-    /** Whether somebody may renew it and have it expire. */
+    /** Whether the principal may renew and expire it. */
     public boolean isOf(String principal) {
         return owner.equals(principal) || requester.equals(principal) || renewers.contains(principal);
     }

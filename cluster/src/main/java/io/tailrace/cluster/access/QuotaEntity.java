@@ -4,7 +4,7 @@ package io.tailrace.cluster.access;
 import java.util.Optional;
 
 /**
- * To whom a quota applies (KIP-13, KIP-55): to a user, to a client id, or to both together.
+ * The subject of a quota (KIP-13, KIP-55): a user, a client id, or both together.
  *
  * @param user empty if it does not matter; {@link #EACH} for every one that has no quota of its own
  * @param clientId likewise

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Which of several quotas counts for a request: the one that says most about whom it is for (KIP-55). */
+/** Chooses the quota for a request: the one with the most specific entity (KIP-55). */
 public final class QuotaRules {
 
     /** Bytes a second that are written. */
@@ -23,7 +23,7 @@ public final class QuotaRules {
     /**
      * How much of something there may be.
      *
-     * @param payer who shares it: all clients of a user, or of a client id, or of both
+     * @param payer the clients that share it: all of a user, or of a client id, or of both
      * @param rate in the quota's own unit
      */
     public record Limit(QuotaEntity payer, double rate) {}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who may do what: access control lists and the credentials of users, as the cluster's metadata has them. Pure; start at {@link io.tailrace.cluster.access.AclTable}.
+ * Access control lists and the credentials of users, as the cluster's metadata has them. Pure; start at
+ * {@link io.tailrace.cluster.access.AclTable}.
  */
 @NullMarked
 package io.tailrace.cluster.access;

@@ -5,8 +5,8 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Asked before a transactional batch is appended (KIP-890): if it would be the first of its transaction here, the coordinator has to confirm that the
- * transaction is ongoing. Else a batch that was late would open one that nobody ends.
+ * Sent before a transactional batch is appended (KIP-890). If it is the first of its transaction here, the coordinator must
+ * confirm that the transaction is ongoing. Otherwise a late batch would open a transaction that never ends.
  *
  * <p>Only where transactions of a producer share its epoch. Else a late batch has a stale one.
  */

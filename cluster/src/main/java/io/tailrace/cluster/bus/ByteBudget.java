@@ -35,8 +35,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Whether the caller may hand out one batch larger than its grant. True for exactly one caller: the first batch of a fetch comes whole,
-     * or a reader would never get past it (KIP-74). Whoever found nothing to hand out passes the claim back.
+     * Whether the caller may return one batch larger than its grant. True for exactly one caller: the first batch of a fetch is
+     * sent whole, or a consumer would never get past it (KIP-74). A caller that finds no batch gives the claim back.
      */
     public boolean claimFirst() {
         return !firstTaken.get() && firstTaken.compareAndSet(false, true);

@@ -31,7 +31,7 @@ public record DescribePartitions() implements LogRequest<DescribePartitions.Repl
     /**
      * What clients wrote to a partition and read from it, since it was opened on this node.
      *
-     * @param recordsOut as offsets tell: those that are missing in a compacted log count too
+     * @param recordsOut computed from offsets, so records that compaction removed count too
      */
     public record Traffic(long recordsIn, long bytesIn, long recordsOut, long bytesOut) {}
 

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Asks for the log of a shard that needs compaction most. The one that is answered is claimed; a claim that nobody uses does no harm.
+ * Asks for the log of a shard that needs compaction most. The returned log is claimed; an unused claim does no harm.
  *
  * @param except logs that are not to be answered
  */

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One round of copying from one leader: brings the shard what the leader answered, and asks it what to ask next.
  *
- * <p>The reply comes when all that the answers brought is durable here, so that the positions in it can be told to the leader as such. One turn
- * for each leader at a time.
+ * <p>The reply comes when all fetched records are durable here, so its positions can be reported to the leader as durable. One
+ * turn for each leader at a time.
  *
  * @param leaderId the node that leads the partitions
  * @param answers to positions of earlier replies; empty at first
@@ -29,7 +29,7 @@ public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unans
             PartitionKey partition, FetchPosition position, @Nullable FetchAnswer answer, ByteBuffer records) {}
 
     /**
-     * @param positions to be told to the leader at once, all of them
+     * @param positions all to be sent to the leader at once
      * @param retryAtMs when there may be more without anything happening, milliseconds since the epoch; Long.MAX_VALUE if never
      * @param kept how many positions were handed out before and have no answer
      */
@@ -37,7 +37,7 @@ public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unans
 
     /**
      * @param highWatermark that this node knows
-     * @param mending whether the log was corrupt and is copied anew: nobody is in a hurry for it
+     * @param mending whether the log was corrupt and is copied again, which is not urgent
      */
     public record Position(PartitionKey partition, FetchPosition position, long highWatermark, boolean mending) {}
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.bus;
 
-/** Tells a shard that what it has of a partition is corrupt somewhere: it is not to be relied on, and to be copied anew. Answered at once. */
+/** Reports to a shard that its log of a partition is corrupt and must be copied again. Answered at once. */
 public record FoundCorrupt(PartitionKey partition) implements LogRequest<FoundCorrupt.Reply> {
 
     public record Reply() {

@@ -4,7 +4,7 @@ package io.tailrace.cluster.bus;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Has logs move to other log directories of the node (KIP-113). Answered at once; {@link DescribePartitions} tells how far they are. */
+/** Moves logs to other log directories of the node (KIP-113). Answered at once; {@link DescribePartitions} shows the progress. */
 public record MoveLogs(List<Part> parts) implements LogRequest<MoveLogs.Reply> {
 
     /** @param directory path of the log directory */

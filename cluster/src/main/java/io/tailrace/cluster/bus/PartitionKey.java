@@ -6,8 +6,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * One partition of one incarnation of a topic. It is the topic's id, not its name, that tells two of them apart: a topic deleted and created
- * anew is never mistaken for the old one (KAFKA-12257).
+ * One partition of one incarnation of a topic. The topic's id identifies it, not the name, so a recreated topic is never mistaken
+ * for the old one (KAFKA-12257).
  *
  * @param topic name of the topic; not compared
  */

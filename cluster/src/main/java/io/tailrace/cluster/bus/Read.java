@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadlineMs milliseconds since the epoch; in the past for a read that does not wait
  * @param gate shared by all shards of one fetch
  * @param budget shared by all shards of one fetch
- * @param follower who reads, if it is a replica; null for a consumer
+ * @param follower the replica that reads; null for a consumer
  * @param fromAnyReplica whether a replica that follows may answer too (KIP-392), with what it knows to be committed
  */
 public record Read(
@@ -48,8 +48,8 @@ public record Read(
     /**
      * A replica that reads to copy: its fetch offset says what is on its disk.
      *
-     * @param fetch of the session in which it fetches; null outside of one. In a session the parts are those that the follower has to tell; the reply has
-     *     whatever is new, and every shard is asked
+     * @param fetch of the follower's session; null outside of one. In a session the parts are only the changed positions, the
+     *     reply has all new data, and every shard is asked
      */
     public record Follower(int nodeId, long brokerEpoch, @Nullable FetchNumber fetch) {
 
@@ -61,8 +61,9 @@ public record Read(
      * @param maxBytes of records; {@link #HELD_BACK} for none at all, not even a first batch
      * @param leaderEpoch the epoch the reader believes in, or -1
      * @param lastFetchedEpoch the epoch of the last record the reader has, or -1; asks for a check of divergence (KIP-595)
-     * @param logStartOffset of a replica that reads: where its log starts. If the leader's starts later, it is answered at once. -1 for anybody else
-     * @param highWatermark that a replica knows; -1 for anybody else
+     * @param logStartOffset where the log of a reading replica starts; -1 for a consumer. If the leader's log starts later, the
+     *     read is answered at once
+     * @param highWatermark that a replica knows; -1 for a consumer
      */
     public record Part(
             PartitionKey partition,
@@ -89,7 +90,8 @@ public record Read(
     /**
      * One result per part, in order.
      *
-     * @param told in a session, the parts that the results are of; empty outside of one, and null if the session is not known: the follower has to begin anew
+     * @param told in a session, the parts that the results belong to. Empty outside of one; null if the session is unknown and
+     *     the follower must start a new one
      */
     public record Reply(List<Result> results, @Nullable List<Part> told) {
 
@@ -103,7 +105,7 @@ public record Read(
     }
 
     /**
-     * @param records to be released by whoever takes the reply, once, written or not; {@link LogSlices#EMPTY} if there are none
+     * @param records the receiver of the reply must release them once, sent or not; {@link LogSlices#EMPTY} if there are none
      * @param highWatermark or -1 with an error
      * @param aborted sorted by first offset; null unless read committed
      * @param diverging where the reader's log leaves the leader's; null if it does not

@@ -2,8 +2,8 @@
 package io.tailrace.cluster.bus;
 
 /**
- * Tells a shard to answer the {@link Read} waiting at this gate now, with what there is. Answered with nothing, at once; a gate that nobody
- * waits at is no error.
+ * Makes a shard answer the {@link Read} that waits at this gate now, with the records that it has. The reply is empty and
+ * immediate. A gate without a waiting read is no error.
  */
 public record ReleaseRead(ReadGate gate) implements LogRequest<ReleaseRead.Reply> {
 

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ReplicaMessage {
 
     /**
-     * A follower asks for everything that it copies from one node, or for what it has not told yet in a session. Answered by {@link Fetched}, at the latest
-     * after {@code maxWaitMs}.
+     * A follower fetches all partitions that it copies from one node, or in a session only those with a new position. Answered by
+     * {@link Fetched}, at the latest after {@code maxWaitMs}.
      *
      * @param followerId the node that asks
      * @param brokerEpoch of its current start
@@ -31,7 +31,7 @@ public sealed interface ReplicaMessage {
             List<Part> parts)
             implements ReplicaMessage {}
 
-    /** @param highWatermark that the follower knows; -1 where nobody is told */
+    /** @param highWatermark that the follower knows; -1 if it is not reported */
     record Part(Uuid topicId, int partition, FetchPosition position, long highWatermark) {}
 
     /**
@@ -39,7 +39,8 @@ public sealed interface ReplicaMessage {
      *
      * @param outcome WITHOUT_SESSION: one result per part of the fetch, in order. NEWS: results of {@code parts}. UNKNOWN: nothing, as the follower has to begin
      *     a new session
-     * @param parts as the follower told them, in this fetch or an earlier one of the session; one per result, but none WITHOUT_SESSION
+     * @param parts as the follower sent them, in this fetch or an earlier one of the session; one per result, but none
+     *     WITHOUT_SESSION
      */
     record Fetched(CopySession.Outcome outcome, List<Part> parts, List<Result> results) implements ReplicaMessage {
 
@@ -49,7 +50,7 @@ public sealed interface ReplicaMessage {
         }
     }
 
-    /** @param records whole batches, from position to limit; read-only for whoever gets it */
+    /** @param records whole batches, from position to limit; read-only for the receiver */
     record Result(FetchAnswer answer, ByteBuffer records) {}
 
     /** The follower has something more urgent to ask: its fetch that waits is to be answered now. No answer of its own. */

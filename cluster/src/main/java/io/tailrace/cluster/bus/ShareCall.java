@@ -50,7 +50,7 @@ public sealed interface ShareCall<R> {
      * What a member gets of one partition.
      *
      * @param partition its place in the request
-     * @param found to be released by whoever takes the reply, once
+     * @param found the receiver of the reply must release them, once
      * @param from the part of {@code found} that has the records: first byte, and the byte after the last one
      */
     record Handout(
@@ -72,7 +72,7 @@ public sealed interface ShareCall<R> {
     /** When it is durable. One error for each partition, in order. */
     record Acknowledged(int lockMs, List<Errors> errors) {}
 
-    /** Who has what, of all that members of the group have of partitions that this node leads. */
+    /** Lists the records that members of the group have locked in partitions that this node leads. */
     record ListLocks(String groupId) implements ShareCall<Locks> {
 
         /** Of no member. */

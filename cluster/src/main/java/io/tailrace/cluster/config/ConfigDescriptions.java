@@ -11,11 +11,10 @@ import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What DescribeConfigs tells of each kind of resource: every key, whether set or not.
+ * Describes the settings of each kind of resource for DescribeConfigs: every key, whether set or not.
  *
- * <p>One habit of Kafka's is kept so that tools see what they are used to: of a key with several broker synonyms, the synonyms told start
- * with the first one by its main name. {@code retention.ms} with only {@code log.retention.hours} in force has the right value, no synonyms,
- * and counts as a default.
+ * <p>Tools expect one quirk of Kafka: if a key has several broker synonyms, the list starts with the first one by its main name.
+ * So {@code retention.ms} with only {@code log.retention.hours} set has the right value, no synonyms, and counts as a default.
  */
 public final class ConfigDescriptions {
 
@@ -53,7 +52,7 @@ public final class ConfigDescriptions {
         return names.stream().map(name -> broker(layers, name)).toList();
     }
 
-    /** What was set at run time for all nodes; nothing else, so empty if nobody did. */
+    /** Only the cluster-wide dynamic settings; empty if there are none. */
     public static List<DescribedConfig> brokerDefaults(ConfigLayers layers) {
         return new TreeSet<>(layers.dynamicDefaults().keySet())
                 .stream()

@@ -36,7 +36,7 @@ public record ConfigLayers(
                 statics);
     }
 
-    /** The layers of a node whose configuration nobody has changed at run time. */
+    /** The layers of a node without dynamic settings. */
     public static ConfigLayers ofStatics(ConfigSchema broker, Map<String, String> statics) {
         return new ConfigLayers(broker, Map.of(), Map.of(), statics);
     }

@@ -30,7 +30,7 @@ public final class ConfigSchema {
         this.synonyms = Map.copyOf(synonyms);
     }
 
-    /** A schema whose keys are nobody's defaults and have none from elsewhere: a broker's own. */
+    /** A schema with keys that neither supply nor inherit defaults: a broker's own. */
     public static ConfigSchema of(ConfigDef keys) {
         return new ConfigSchema(new ConfigDef(keys), Map.of());
     }
@@ -44,7 +44,7 @@ public final class ConfigSchema {
         return new Builder(keys);
     }
 
-    /** A copy of the definitions, to be extended by whoever needs to. */
+    /** A copy of the definitions, which the caller may extend. */
     public ConfigDef definition() {
         return new ConfigDef(keys);
     }
@@ -91,7 +91,7 @@ public final class ConfigSchema {
         return value;
     }
 
-    /** What a value looks like when it is told to somebody; null if it has none. */
+    /** The value as text for a response; null if it has none. */
     public static @Nullable String print(@Nullable Object value, Type type) {
         return value == null ? null : ConfigDef.convertToString(value, type);
     }
@@ -101,7 +101,7 @@ public final class ConfigSchema {
         return key.hasDefault() ? print(key.defaultValue, key.type) : null;
     }
 
-    /** Whether a key's value must never be told. */
+    /** Whether a key's value must never be revealed. */
     public static boolean sensitive(ConfigKey key) {
         return key.type == Type.PASSWORD;
     }

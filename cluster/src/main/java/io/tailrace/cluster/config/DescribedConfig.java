@@ -6,9 +6,9 @@ import org.apache.kafka.common.config.ConfigDef.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that may be told about one key of one resource: the content of an entry of DescribeConfigs.
+ * One key of one resource, as an entry of DescribeConfigs shows it.
  *
- * @param value in force; null if there is none, or if it must not be told
+ * @param value in force; null if there is none, or if it is secret
  * @param readOnly whether it takes a restart to change it
  * @param synonyms where it is set, most decisive first; what is in force comes from the first
  * @param type null if the key is not known

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Decides what changes of access rules and credentials. What they say was checked by who asks. */
+/** Decides changes of access rules and credentials. The handlers have validated their content. */
 final class AccessChanges {
 
     private AccessChanges() {}
@@ -36,7 +36,7 @@ final class AccessChanges {
                 .toList()));
     }
 
-    /** A rule that two filters match is told with both. */
+    /** A rule that two filters match is listed under both. */
     static AclsDeleted delete(DeleteAcls request, Draft draft) {
         List<Acl> known =
                 draft.image().access().acls().stream().sorted(Acl.ORDER).toList();

@@ -24,12 +24,12 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Decides what nodes ask for themselves: to be registered, fenced, given producer ids.
  *
- * <p>A broker epoch is the version of the image that the registration makes; it grows with each start of a node. A node that runs may not be
- * registered a second time by another process. The controller's own node is the exception: the process that asks is the one that answers (its
- * incarnation says so), and holds the lock on the data, so whoever was registered before is dead. So is a node that this controller never heard of, once
- * another process has its directory ({@link Incarnation}).
+ * <p>A broker epoch is the version of the image that the registration makes; it grows with each start of a node. Another process
+ * may not register a node that is running. The exception is the controller's own node: its incarnation shows that it is this
+ * process, which holds the lock on the data, so the earlier process is dead. So is a node that never reached this controller,
+ * once another process has its directory ({@link Incarnation}).
  *
- * <p>A node that was not shut down cleanly, which the broker epoch that it remembers tells, leaves the ISR and the ELR (KIP-966).
+ * <p>A node leaves the ISR and the ELR after an unclean shutdown, which its stored broker epoch reveals (KIP-966).
  */
 public final class BrokerChanges {
 
@@ -95,8 +95,8 @@ public final class BrokerChanges {
     }
 
     /**
-     * Whether the process that is registered has ended, though nobody has fenced it: all nodes were started anew, say, the controller too. Then it was not heard of
-     * since this node leads, and who asks has the directory that it had locked.
+     * Whether the registered process has ended without being fenced, as after a restart of all nodes. It has then sent no
+     * heartbeat since this node leads, and the new process has its directory.
      */
     private boolean hasEnded(BrokerImage before, RegisterBroker request) {
         return !sessions.wasHeard(request.nodeId())

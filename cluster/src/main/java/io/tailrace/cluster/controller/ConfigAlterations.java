@@ -34,7 +34,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class ConfigAlterations {
 
-    /** A key whose value is a file with certificates: who sets it again to the same wants the file read again. */
+    /** Keys that name a file with certificates. Setting one to the same value reloads the file. */
     private static final Pattern FILE = Pattern.compile(".*\\.ssl\\.(key|trust)store\\.location");
 
     private final ConfigPolicy policy;

@@ -17,7 +17,7 @@ public sealed interface ControllerEffect {
     /**
      * Answer a request.
      *
-     * @param version of the image that holds what the reply tells; who reads an older image must wait
+     * @param version of the image that includes the reply's changes; a node with an older image must wait
      */
     record Reply(long requestId, ControllerReply reply, long version) implements ControllerEffect {}
 
@@ -28,7 +28,7 @@ public sealed interface ControllerEffect {
      */
     record Publish(LogPosition position, ClusterImage image) implements ControllerEffect {}
 
-    /** Give up leading the log, if it still leads: an append failed, and only another election can tell what became of it. */
+    /** Give up leading the log, if it still leads: an append failed, and only another election can settle its outcome. */
     record Resign(String reason) implements ControllerEffect {}
 
     /** Stop this node: what the log says cannot be, or cannot be read. Nothing follows this effect. */

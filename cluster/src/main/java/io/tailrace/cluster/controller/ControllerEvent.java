@@ -9,7 +9,7 @@ import java.util.Set;
 public sealed interface ControllerEvent {
 
     /**
-     * Somebody asks.
+     * A request has arrived.
      *
      * @param requestId the host's; comes back in the reply
      * @param seed drawn at random by the host: topic ids are made of it
@@ -26,15 +26,15 @@ public sealed interface ControllerEvent {
     /** These nodes vote in the metadata log; comes before a node asks to stop. */
     record VotersKnown(Set<Integer> voters) implements ControllerEvent {}
 
-    /** Time has passed; told every few hundred milliseconds. */
+    /** Time has passed; sent every few hundred milliseconds. */
     record Ticked() implements ControllerEvent {}
 
     /** Membership has lost sight of a node. A hint: it shortens the node's time to show itself, and decides nothing. */
     record Suspected(int nodeId) implements ControllerEvent {}
 
     /**
-     * The machine of a node refuses connections to the node's ports for other nodes: its process has ended, or a wall stands between. Told again and
-     * again while it is so.
+     * A node's machine refuses connections to the node's cluster ports: its process has ended, or a firewall blocks them.
+     * Repeated while that lasts.
      */
     record Ended(int nodeId) implements ControllerEvent {}
 
@@ -44,6 +44,6 @@ public sealed interface ControllerEvent {
     /** The log begins with this snapshot, of {@code ImageSnapshot}'s bytes; all before is forgotten. */
     record Restored(LogPosition position, byte[] snapshot) implements ControllerEvent {}
 
-    /** What {@link ControllerEffect.Append} asked for did not happen, or nobody knows whether it did. */
+    /** A {@link ControllerEffect.Append} failed, or its outcome is unknown. */
     record AppendFailed(String reason) implements ControllerEvent {}
 }

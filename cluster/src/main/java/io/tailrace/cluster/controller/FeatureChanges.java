@@ -24,8 +24,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Decides UpdateFeatures: all levels change, or none (KIP-584, KIP-1022).
  *
- * <p>A level is raised only when every node knows it. A node of an earlier release, whether it joins or comes back, lowers levels to what it knows: clients
- * act on what any node tells them.
+ * <p>A level is raised only when every node knows it. When a node of an earlier release joins or returns, levels are lowered to
+ * what it knows, because clients act on the levels of any node.
  */
 final class FeatureChanges {
 

@@ -23,8 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Decides AlterPartition: compare and set of the ISR by its leader.
  *
- * <p>The broker epochs in the request (KIP-903) keep out a replica that was started anew since the leader judged it by its fetches: what it
- * had then it may have lost.
+ * <p>The broker epochs in the request (KIP-903) keep out a replica that has restarted since its last fetch, as it may have lost
+ * records.
  */
 final class IsrChanges {
 

@@ -72,7 +72,7 @@ final class Leadership {
         return before.leader() == PartitionImage.NO_LEADER ? reconsidered(before, rules) : Optional.empty();
     }
 
-    /** As the rules are now, with nobody come or gone. */
+    /** Applies the current rules, when no node has started or stopped. */
     static Optional<PartitionImage> reconsidered(PartitionImage before, Rules rules) {
         return changed(before, next(before, before.isr(), Set.of(), rules));
     }
@@ -85,7 +85,7 @@ final class Leadership {
                 : Optional.empty();
     }
 
-    /** Led by somebody, trusted or not; empty if no replica is active. Ask only if nobody leads. */
+    /** Elects any active replica, eligible or not; empty if there is none. Call this only for a partition without a leader. */
     static Optional<PartitionImage> unclean(PartitionImage before, Rules rules) {
         return with(before, rules.withUnclean());
     }
@@ -128,8 +128,8 @@ final class Leadership {
     }
 
     /**
-     * With the reassignment finished, if all that it leaves are in sync. Those that it adds are not enough: who stays may be out of sync, and what
-     * was committed would be left to fewer than {@code min.insync.replicas}.
+     * Finishes the reassignment if all remaining replicas are in sync. The added ones are not enough: a replica that stays may be
+     * out of sync, leaving committed records on fewer than {@code min.insync.replicas}.
      */
     private static PartitionImage reassigned(PartitionImage before, List<Integer> isr) {
         if (before.addingReplicas().isEmpty() && before.removingReplicas().isEmpty()) {

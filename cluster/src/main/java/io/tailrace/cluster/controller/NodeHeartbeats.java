@@ -87,7 +87,7 @@ final class NodeHeartbeats {
         boolean alone =
                 draft.image().brokers().values().stream().noneMatch(it -> it.active() && it.id() != broker.id());
         if (alone) {
-            // Nobody could take over. Its leaders wait for it, and what it is trusted with stays.
+            // No replica could take over. Its partitions wait for it, and it stays eligible.
             return true;
         }
         if (!broker.leaving() && stopping.hasToWait(broker.id(), nowMs, draft)) {
@@ -118,7 +118,7 @@ final class NodeHeartbeats {
         moves.arrived(broker.id(), draft);
     }
 
-    /** Fences who is silent; now and then puts leadership in order. */
+    /** Fences silent nodes, and now and then rebalances leaders. */
     void tick(long nowMs, Draft draft) {
         for (int node : sessions.silent(nowMs)) {
             BrokerImage broker = draft.image().brokers().get(node);

@@ -66,7 +66,7 @@ public final class NodeMoves {
                 (partition, rules) -> Leadership.without(partition, node, crashed, rules));
     }
 
-    /** A node is active again: what it has and nobody leads may be led. */
+    /** A node is active again, so it can lead its partitions that have no leader. */
     void arrived(int node, Draft draft) {
         change(index.on(node, draft.image()), draft, Leadership::with);
     }
@@ -74,7 +74,7 @@ public final class NodeMoves {
     /**
      * The rules of trust have changed: an ELR that the ISR is now large enough without must go, before anything is committed without it.
      *
-     * @param topics whose rules these are
+     * @param topics the topics that these rules apply to
      */
     void rulesChanged(Collection<TopicImage> topics, Draft draft) {
         change(

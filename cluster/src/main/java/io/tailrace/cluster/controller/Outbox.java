@@ -17,7 +17,7 @@ final class Outbox {
     /** An entry is closed once it has this many bytes; so it is at most this and one unit long. */
     static final int ENTRY_BYTES = 256 << 10;
 
-    /** What to tell a request once all before it is committed. */
+    /** The reply to a request, sent once all earlier decisions are committed. */
     record Answer(long requestId, ControllerReply reply) {}
 
     private final Deque<Object> waiting = new ArrayDeque<>();

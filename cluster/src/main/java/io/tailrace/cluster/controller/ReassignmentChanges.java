@@ -30,8 +30,8 @@ import org.apache.kafka.common.protocol.Errors;
  * ISR, at once if it is already. Cancelling goes back to the replicas before: at once, as with Kafka, unless fewer than {@code
  * min.insync.replicas} of them are known to have what was committed; then those that it added stay until all of those before are in sync.
  *
- * <p>One in the place of another that is under way lets go at once only whom nobody trusts: what was committed may be on a replica that the other
- * one added. Such a replica is among both, those that are added and those that will go.
+ * <p>A reassignment that replaces a running one drops only ineligible replicas at once, because committed records may be on a
+ * replica that the first one added. Such a replica is listed both as added and as being removed.
  */
 public final class ReassignmentChanges {
 

@@ -13,14 +13,14 @@ import io.tailrace.cluster.metadata.TopicImage;
 import java.util.Optional;
 
 /**
- * Decides what becomes of replicas that failed on a node that lives: nobody trusts them any more, and somebody else leads.
+ * Handles replicas that failed on a live node: they are no longer eligible, and another replica leads.
  *
- * <p>A replica whose disk is gone leads nothing even if nobody can take over: the partition waits. One that is merely corrupt somewhere leads on
- * until there is an heir, for most of what it has can still be had.
+ * <p>A replica with a failed disk stops leading even if no other can take over; the partition then waits. A partly corrupt one
+ * leads until there is a successor, because most of its records are still readable.
  *
- * <p><b>The leader epoch grows with every report</b>, also if nobody else comes to lead and the replica was not trusted in the first place. The node deletes
- * what is corrupt and copies it anew, within one registration; a fetch that it sent before, and that comes late, would tell the leader that it has what
- * it has no more. Such a fetch names an epoch that is past.
+ * <p><b>The leader epoch grows with every report</b>, even if the leader stays and the replica was not eligible. The node deletes
+ * the corrupt log and copies it again, within one registration. A delayed fetch from before would report records that it no
+ * longer has; the new epoch fences that fetch.
  *
  * <p>The metadata does not say which replicas failed. One that is elected after all, since it was the last that was trusted and its node is
  * active, is reported again by its node.
@@ -59,7 +59,7 @@ final class ReplicaFailures {
             return failed.readable() ? Outcome.ok() : emit(topic.get(), after.get(), draft);
         }
         return before.leader() == PartitionImage.NO_LEADER || (after.isEmpty() && before.leader() == node)
-                ? Outcome.ok() // nobody to copy from; said again when there is
+                ? Outcome.ok() // no source to copy from; the node reports it again
                 : emit(topic.get(), after.orElse(before).fencing(before), draft);
     }
 

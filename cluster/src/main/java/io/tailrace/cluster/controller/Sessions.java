@@ -39,10 +39,10 @@ public final class Sessions {
     /** When a node was last suspected: also before this node leads, for it may be the old leader's death that brought both about. */
     private final Map<Integer, Long> suspectedMs = new HashMap<>();
 
-    /** Of whose processes it was said that they have ended, and who was not heard of since. */
+    /** Nodes that were reported as ended and have sent no heartbeat since. */
     private final Set<Integer> ended = new HashSet<>();
 
-    /** Who was heard of after that, in the same start. */
+    /** Nodes that sent a heartbeat after that, without a restart. */
     private final Set<Integer> walled = new HashSet<>();
 
     /** Registered when this node began to lead, and not heard of since. */
@@ -147,7 +147,7 @@ public final class Sessions {
         return it != null && it.imageVersion() >= version;
     }
 
-    /** Nodes that have been silent for too long, lowest first. Heard of again or fenced, they are not told again. */
+    /** Nodes that have been silent for too long, lowest first. A node leaves the list with a heartbeat or when it is fenced. */
     List<Integer> silent(long nowMs) {
         long pausedMs = nowMs - checkedMs;
         checkedMs = nowMs;

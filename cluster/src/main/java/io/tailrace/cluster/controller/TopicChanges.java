@@ -71,7 +71,7 @@ final class TopicChanges {
         return new DeletedTopic(Optional.of(topic.get().name()), topic.get().id(), outcome);
     }
 
-    /** One topic told twice, by name and by id, is told twice. */
+    /** A topic that is named by both name and id counts as repeated. */
     private static Object identity(TopicRef ref, ClusterImage image) {
         return find(ref, image).<Object>map(TopicImage::id).orElse(ref);
     }

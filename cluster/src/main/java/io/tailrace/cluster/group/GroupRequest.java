@@ -12,7 +12,7 @@ public interface GroupRequest {
     /** The group asked about; empty for a request that is about the whole partition. */
     String groupId();
 
-    /** Whether this request, meeting an empty group of this other type under its id, founds the group anew; its offsets stay. */
+    /** Whether this request replaces an empty group of this other type that has its id; the offsets stay. */
     default boolean refounds(GroupType other) {
         return false;
     }

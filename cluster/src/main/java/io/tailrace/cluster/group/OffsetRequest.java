@@ -21,7 +21,7 @@ public sealed interface OffsetRequest extends GroupRequest {
      * @param generation of a classic member, or the member epoch of a KIP-848 one; negative for a consumer that only stores offsets
      * @param apiVersion of OffsetCommit: decides some error codes
      * @param retentionMs how long to keep them whatever the group does, or -1 for the broker's rule
-     * @param producerId whose transaction it is part of, or {@link Batch#NO_PRODUCER_ID}
+     * @param producerId the producer of its transaction, or {@link Batch#NO_PRODUCER_ID}
      */
     record Commit(
             String groupId,
@@ -98,7 +98,7 @@ public sealed interface OffsetRequest extends GroupRequest {
     record Ended() implements GroupAnswer {}
 
     /**
-     * Topics are no more, and offsets in them mean nothing: a topic made again under the name of one begins anew. Answered with {@link Dropped}.
+     * Drops the offsets of deleted topics, so a recreated topic starts without any. Answered with {@link Dropped}.
      *
      * @param names of the topics by id
      */

@@ -10,7 +10,7 @@ import org.apache.kafka.common.Uuid;
  *
  * @param epoch broker epoch: the index of the metadata record that registered this start of the node
  * @param incarnationId drawn by the process that registered, so that its own retry is no second start
- * @param fenced true while the node may not lead nor be told to clients
+ * @param fenced true while the node may not lead and is hidden from clients
  * @param leaving true from when the node asked to be shut down: clients reach it still, but it gets nothing new to lead
  */
 public record BrokerImage(
@@ -42,7 +42,7 @@ public record BrokerImage(
     /**
      * Where clients reach a node.
      *
-     * @param host empty if no address was advertised: each client is then told the address that it dialled
+     * @param host empty if no address was advertised: each client then gets the address that it dialled
      */
     public record Endpoint(String listener, String securityProtocol, String host, int port) {}
 }

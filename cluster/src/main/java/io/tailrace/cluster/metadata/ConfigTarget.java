@@ -2,7 +2,7 @@
 package io.tailrace.cluster.metadata;
 
 /**
- * Whose configuration: one topic, one node, all nodes, or one group.
+ * The owner of some settings: one topic, one node, all nodes, or one group.
  *
  * @param name topic or group name; for {@link Kind#BROKER} the node id as text, empty for the cluster-wide defaults
  */

@@ -14,7 +14,7 @@ import org.apache.kafka.common.Uuid;
 public sealed interface ControllerReply {
 
     /**
-     * Nothing of the request was done, or (REQUEST_TIMED_OUT) nobody knows yet whether it was.
+     * Nothing of the request was done, or (REQUEST_TIMED_OUT) its outcome is still unknown.
      *
      * @param outcome NOT_CONTROLLER, REQUEST_TIMED_OUT, THROTTLING_QUOTA_EXCEEDED, STALE_BROKER_EPOCH, UNKNOWN_SERVER_ERROR, ...
      */
@@ -76,13 +76,13 @@ public sealed interface ControllerReply {
     record Done(Outcome outcome) implements ControllerReply {}
 
     /**
-     * What a node is told at its heartbeat; only {@code outcome} counts if that is not ok. STALE_BROKER_EPOCH: another registration has taken the
-     * place of the one that the node speaks of. BROKER_ID_NOT_REGISTERED: the node was unregistered, and is to stop.
+     * The reply to a node's heartbeat; only {@code outcome} counts if that is not ok. STALE_BROKER_EPOCH: another registration
+     * has replaced the node's. BROKER_ID_NOT_REGISTERED: the node was unregistered, and must stop.
      *
      * @param caughtUp whether the node has applied its own registration
      * @param fenced whether the node is fenced now
      * @param shouldShutDown whether the node may stop: nothing that another node could lead is led by it, and all others know
-     * @param wantsLoad whether the next {@link NodeLoad} has to begin anew
+     * @param wantsLoad whether the next {@link NodeLoad} must be a full report
      * @param moves empty while no replica has to move, and from a release that does not report it
      * @param slowCopies partitions that this node copies more slowly than producers write
      */
@@ -108,9 +108,10 @@ public sealed interface ControllerReply {
     /**
      * How the change of one ISR went.
      *
-     * @param outcome FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION (somebody else changed the partition first), INELIGIBLE_REPLICA (a member of the
-     *     ISR is fenced, leaving, or was started anew), NEW_LEADER_ELECTED (done, and the asking node leads no more), UNKNOWN_TOPIC_ID,
-     *     UNKNOWN_TOPIC_OR_PARTITION, NOT_CONTROLLER (the asking node knows more than this one), INVALID_REQUEST
+     * @param outcome FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION (another change came first), INELIGIBLE_REPLICA (a member of the
+     *     ISR is fenced, leaving, or has restarted), NEW_LEADER_ELECTED (done, and the asking node leads no more),
+     *     UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, NOT_CONTROLLER (the asking node knows more than this one),
+     *     INVALID_REQUEST
      * @param now the partition after the request, refused or not; empty if it is not known
      */
     record AlteredPartition(Uuid topicId, int partition, Outcome outcome, Optional<PartitionImage> now) {}

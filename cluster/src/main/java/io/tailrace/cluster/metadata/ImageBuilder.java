@@ -210,8 +210,8 @@ public final class ImageBuilder {
             }
             partitions.add(partition);
         }
-        topicNames = topicNames.with(
-                it.topicId(), topic(it.topicId()).name()); // another object, which tells that a topic grew
+        topicNames =
+                topicNames.with(it.topicId(), topic(it.topicId()).name()); // a new object signals that a topic grew
     }
 
     private void change(PartitionChanged it) {

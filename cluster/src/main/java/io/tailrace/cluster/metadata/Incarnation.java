@@ -6,7 +6,8 @@ import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The name of one start of a node's process. Its first half stands for the data directory, its second half is drawn anew by each start.
+ * Identifies one start of a node's process. Its first half stands for the data directory; its second half is random for each
+ * start.
  *
  * <p>A process holds the lock on its directory while it lives. So of two starts from one directory the earlier has ended.
  */

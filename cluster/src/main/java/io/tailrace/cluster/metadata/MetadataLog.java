@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 public interface MetadataLog extends AutoCloseable {
 
     /**
-     * Opens the log and begins to tell the listener what is in it. Blocks for as long as it takes to read the files.
+     * Opens the log and starts passing its entries to the listener. Blocks while it reads the files.
      *
      * @throws IOException if the files cannot be read or belong to another cluster
      */
@@ -22,8 +22,8 @@ public interface MetadataLog extends AutoCloseable {
     /**
      * Appends one entry, if this node leads the log. Entries are applied whole.
      *
-     * @return its index, once it is committed; fails if this node does not lead, or if it is not known what became of the entry. The
-     *     listener is told of every committed entry, so also of one whose stage failed. Completes on a thread of the log, which must not be held
+     * @return its index, once it is committed; fails if this node does not lead, or if the outcome is unknown. The listener gets
+     *     every committed entry, even if this stage failed. Completes on a thread of the log, which must not be blocked
      */
     CompletionStage<Long> append(byte[] entry);
 
@@ -33,7 +33,7 @@ public interface MetadataLog extends AutoCloseable {
      */
     CompletionStage<Void> resign();
 
-    /** Who keeps the log, as this node sees it. On any thread; answers at once. */
+    /** The voters and observers of the log, as this node sees them. On any thread; returns at once. */
     QuorumView describe();
 
     /**
@@ -41,7 +41,7 @@ public interface MetadataLog extends AutoCloseable {
      * the log and has no vote. A voter or observer of the same node id with another directory has lost its disk and is replaced by it. Done at
      * once if the node takes part already.
      *
-     * <p>Fails if this node does not lead, or another change of who takes part is under way; then it is to be asked again.
+     * <p>Fails if this node does not lead, or another change of members is under way; the caller then retries.
      */
     CompletionStage<Void> admit(int nodeId, String directoryId, String address, int votersMost);
 
@@ -57,14 +57,17 @@ public interface MetadataLog extends AutoCloseable {
      */
     CompletionStage<Void> setVote(int nodeId, boolean votes);
 
-    /** Stops. Nothing is told to the listener after it. Blocks until the files are closed. */
+    /** Stops. The listener gets no further calls. Blocks until the files are closed. */
     @Override
     void close();
 
-    /** Who is told what is in the log. Called on threads of the log, which must not be held; one call at a time, but for {@link #snapshot}. */
+    /**
+     * Receives the content of the log. Called on threads of the log, which must not be blocked; one call at a time, except for
+     * {@link #snapshot}.
+     */
     interface Listener {
 
-        /** The log starts with this; all told before is void. */
+        /** The log starts with this snapshot, which replaces all earlier entries. */
         void onRestored(LogPosition position, byte[] snapshot);
 
         /** An entry is committed; in order, none left out, each once for each start of the log. */
@@ -73,7 +76,8 @@ public interface MetadataLog extends AutoCloseable {
         /**
          * Another node leads, or this one.
          *
-         * @param leaderId its node id, or -1 if none is known. This node's id is told after every entry of earlier terms
+         * @param leaderId its node id, or -1 if none is known. This node's own id is reported only after every entry of earlier
+         *     terms
          */
         void onLeadership(long term, int leaderId);
 

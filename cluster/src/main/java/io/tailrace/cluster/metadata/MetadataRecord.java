@@ -79,7 +79,7 @@ public sealed interface MetadataRecord {
     /** @param level 0: the feature is off */
     record FeatureChanged(String feature, short level) implements MetadataRecord {}
 
-    /** @param nextProducerId the lowest producer id that nobody was given */
+    /** @param nextProducerId the lowest producer id that was not given out */
     record ProducerIdsAllocated(int nodeId, long brokerEpoch, long nextProducerId) implements MetadataRecord {}
 
     record AclCreated(Acl acl) implements MetadataRecord {}

@@ -11,7 +11,7 @@ import org.apache.kafka.common.Uuid;
  * @param looks how often the node has looked at its logs; grows when the sizes are new
  * @param usedBytes of all logs
  * @param freeBytes that logs can still take
- * @param fromStart whether this report begins anew, with all that the node leads
+ * @param fromStart whether this is a full report, with all partitions that the node leads
  * @param isComplete whether nothing is left for the next report
  * @param led partitions that the node leads; those that changed since the last report
  * @param copying replicas that a reassignment adds on this node, with the bytes that they have already; always all of

@@ -58,8 +58,8 @@ public record PartitionImage(
     }
 
     /**
-     * How many replicas must be in sync for a write to count: {@code min.insync.replicas}, as far as there are so many. Those that a reassignment
-     * adds do not count before it is over: nobody has to wait until they have copied what there is.
+     * How many replicas must be in sync for a write to count: {@code min.insync.replicas}, or all if there are fewer. Replicas
+     * that a running reassignment adds do not count, so producers need not wait for their copy.
      */
     public int leastInSync(int minInSync) {
         return Math.max(1, Math.min(minInSync, replicas.size() - addingReplicas.size()));
@@ -110,7 +110,7 @@ public record PartitionImage(
                 partitionEpoch);
     }
 
-    /** This partition on other nodes, with no reassignment under way unless told. */
+    /** This partition with other replicas, and with no reassignment unless the arguments describe one. */
     public PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
         return new PartitionImage(
                 index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch);
@@ -125,7 +125,7 @@ public record PartitionImage(
         return after(before, sameEpoch ? before.leaderEpoch : before.leaderEpoch + 1);
     }
 
-    /** As {@link #after}, and no fetch from before it counts any more, whoever leads. */
+    /** As {@link #after}, but it fences all earlier fetches even if the leader stays. */
     public PartitionImage fencing(PartitionImage before) {
         return after(before, before.leaderEpoch + 1);
     }

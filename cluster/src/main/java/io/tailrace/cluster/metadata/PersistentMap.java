@@ -168,7 +168,7 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
         return node.replaced(at, child);
     }
 
-    /** Is told of a key that two maps do not bind to the same object. */
+    /** Receives each key that two maps do not bind to the same object. */
     @FunctionalInterface
     interface Difference<K, V> {
 
@@ -177,8 +177,8 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
     }
 
     /**
-     * Tells how this map differs from an older one. What both share is not looked at: this takes time in proportion to what was changed in between, and
-     * to both maps if neither was made of the other.
+     * Visits the differences from an older map. Shared nodes are skipped, so the time is proportional to the changes. If neither
+     * map was derived from the other, it is proportional to both maps.
      */
     void differences(PersistentMap<K, V> before, Difference<K, V> visitor) {
         differences(before.root, root, 0, visitor);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record TopicDifference(@Nullable TopicImage before, @Nullable TopicImage now) {
 
-    /** Is told of a partition that was changed. */
+    /** Receives each changed partition. */
     @FunctionalInterface
     public interface PartitionVisitor {
 
@@ -26,7 +26,7 @@ public record TopicDifference(@Nullable TopicImage before, @Nullable TopicImage 
         return before == null || (now != null && now.id().equals(before.id())) ? null : before.id();
     }
 
-    /** Visits the partitions that are not alike. Where a deleted topic was made anew, all of both are. */
+    /** Visits the partitions that differ. For a recreated topic, that is all partitions of both. */
     public void forEachPartition(PartitionVisitor visitor) {
         List<PartitionImage> old = before == null ? List.of() : before.partitions();
         List<PartitionImage> all = now == null ? List.of() : now.partitions();

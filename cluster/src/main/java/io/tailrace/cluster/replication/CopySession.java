@@ -4,11 +4,12 @@ package io.tailrace.cluster.replication;
 /**
  * A follower's end of the session in which it fetches from one leader.
  *
- * <p><b>Intuition.</b> The first fetch names all partitions. From then on the follower names those alone whose answer it has got: the leader keeps the
- * positions of the others, and answers them when it has something new there. So a position waits either here, to be told, or there, to be answered.
+ * <p><b>Intuition.</b> The first fetch names all partitions. Later fetches name only those that were in the last response. The
+ * leader keeps the other positions, and responds when it has new data there. So each position waits either here to be sent, or on
+ * the leader to be answered.
  *
- * <p>When an answer did not come, nobody knows which positions the leader keeps, and a new session begins. So it does now and then without a cause: should a
- * leader ever have forgotten a position, its partition would else lag behind for good.
+ * <p>After a lost response it is unknown which positions the leader keeps, so a new session begins. One also begins now and then
+ * without a cause: if a leader ever forgot a position, its partition would otherwise lag for ever.
  */
 public final class CopySession {
 
@@ -26,13 +27,13 @@ public final class CopySession {
         UNKNOWN
     }
 
-    /** What becomes of the positions that were told to the leader and have no answer. */
+    /** What happens to positions that were sent to the leader and have no response. */
     public enum Unanswered {
         /** The leader keeps them. */
         KEPT,
-        /** They are told again after a pause. */
+        /** They are sent again after a pause. */
         FAILED,
-        /** They are told again at once. */
+        /** They are sent again at once. */
         RECALLED
     }
 

@@ -7,7 +7,8 @@ public sealed interface FollowerEffect {
     /**
      * Drop all records at and above {@code offset}.
      *
-     * @param belowHighWatermark something committed goes: legal after an unclean election only, and to be told to the operator
+     * @param belowHighWatermark committed records are removed. That is legal only after an unclean election, and is logged for
+     *     the operator
      */
     record Truncate(long offset, boolean belowHighWatermark) implements FollowerEffect {}
 

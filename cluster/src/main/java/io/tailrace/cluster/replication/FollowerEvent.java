@@ -9,7 +9,7 @@ public sealed interface FollowerEvent {
     /** Another node leads from now on; older epochs, and one that is followed already, are ignored. */
     record Followed(int leaderId, int leaderEpoch) implements FollowerEvent {}
 
-    /** Nobody is to be followed: this node leads, there is no leader, or the replica is gone. */
+    /** There is no leader to follow: this node leads, the partition has no leader, or the replica is gone. */
     record Unfollowed() implements FollowerEvent {}
 
     /** The position was sent to the leader. */
@@ -21,7 +21,7 @@ public sealed interface FollowerEvent {
     /** No answer will come. */
     record Unanswered(FetchPosition position) implements FollowerEvent {}
 
-    /** The position is to be told again, though nothing went wrong: the leader does not keep it. */
+    /** The position must be sent again, though nothing failed: the leader does not keep it. */
     record Recalled() implements FollowerEvent {}
 
     /** The log took the batches, or a part of them. */

@@ -48,7 +48,7 @@ final class FollowerProgress {
         return brokerEpoch;
     }
 
-    /** Takes in a fetch. A later start of the node begins anew; an earlier one is past. */
+    /** Records a fetch. A fetch from a later start of the node resets the progress; one from an earlier start is stale. */
     void fetched(LeaderEvent.FollowerFetched<?> fetch, long nowMs) {
         if (fetch.brokerEpoch() < brokerEpoch) {
             return;
@@ -92,7 +92,7 @@ final class FollowerProgress {
         return atEnd || endOffset >= leaderEndOffset || nowMs - lastCaughtUpMs <= lagMs;
     }
 
-    /** It need not repeat the position that it has just told: the leader's end, which it has. */
+    /** The follower need not repeat the position that it has just sent, which is the leader's end. */
     void keep(FollowerSession<?> in, int epochOfLastRecord) {
         session = in;
         lastFetchedEpoch = epochOfLastRecord;
@@ -110,7 +110,7 @@ final class FollowerProgress {
         return past;
     }
 
-    /** What it told last. */
+    /** The position that it sent last. */
     FetchPosition position(int leaderEpoch) {
         return new FetchPosition(leaderEpoch, endOffset, lastFetchedEpoch, logStartOffset);
     }

@@ -20,11 +20,13 @@ import org.jspecify.annotations.Nullable;
  * <p><b>What a fetch offset says.</b> It is the end of what is on this replica's disk: the leader counts the replica in the high watermark up to
  * there. So a position is handed out only when all that is written is durable.
  *
- * <p><b>Divergence goes first.</b> An answer that tells of one tells nothing else: its high watermark belongs to records that this replica does
- * not have (KAFKA-14704). After truncating, the follower asks again, until the histories meet; each round goes back by at least one epoch.
+ * <p><b>Divergence goes first.</b> The rest of a response that reports divergence is ignored: its high watermark belongs to
+ * records that this replica does not have (KAFKA-14704). After truncating, the follower fetches again until the histories meet;
+ * each round goes back by at least one epoch.
  *
- * <p><b>Every epoch anew.</b> The question of divergence is part of each fetch, so also of the first one in each epoch, whoever the leader was
- * before (KAFKA-7164). An answer is matched with the position that was asked: one that comes late, twice or from another epoch is dropped.
+ * <p><b>Every epoch is checked.</b> Each fetch checks for divergence, including the first one in each epoch, even with the same
+ * leader (KAFKA-7164). A response is matched with the requested position; one that is late, repeated or from another epoch is
+ * dropped.
  *
  * <table>
  * <caption>States</caption>
@@ -95,12 +97,12 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return state == State.SYNCING;
     }
 
-    /** Whether the leader has been told of the position, and is to answer when it has something new. */
+    /** Whether the position was sent to the leader, which responds when it has new data. */
     public boolean isAsking() {
         return state == State.ASKED;
     }
 
-    /** The position that the leader was told of; null unless {@link #isAsking}. */
+    /** The position that was sent to the leader; null unless {@link #isAsking}. */
     public @Nullable FetchPosition asked() {
         return asked;
     }
@@ -265,7 +267,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         boolean advanced = highWatermark.advanceTo(known);
         long start = Math.min(leaderLogStart, highWatermark.offset());
         if (start > log.logStartOffset()) {
-            // First: what lies below the leader's log start was compared with nothing, and nobody may read it.
+            // First, because records below the leader's log start were never compared and must not be read.
             effects.add(new FollowerEffect.AdvanceLogStart(start));
         }
         if (advanced) {

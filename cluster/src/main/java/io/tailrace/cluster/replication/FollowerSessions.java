@@ -14,7 +14,10 @@ public final class FollowerSessions<P> {
 
     private final Map<Integer, FollowerSession<P>> byFollower = new HashMap<>();
 
-    /** The session of a fetch that has just come; null if it is not known here, or this is not its next fetch. Then the follower has to begin anew. */
+    /**
+     * The session of a new fetch. Null if the session is unknown or this is not its next fetch; the follower must then start a
+     * new one.
+     */
     public @Nullable FollowerSession<P> fetched(int followerId, long brokerEpoch, FetchNumber fetch) {
         FollowerSession<P> known = byFollower.get(followerId);
         if (!fetch.isFirst()) {

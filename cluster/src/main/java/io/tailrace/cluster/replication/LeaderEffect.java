@@ -14,10 +14,10 @@ public sealed interface LeaderEffect<T> {
     /** Give the batches of this ticket to the log, and report back by {@link LeaderEvent.Staged}. */
     record Append<T>(T ticket) implements LeaderEffect<T> {}
 
-    /** Tell the producer that its batches count. */
+    /** Acknowledge the batches to the producer. */
     record Acknowledge<T>(T ticket) implements LeaderEffect<T> {}
 
-    /** Tell the producer that they do not. */
+    /** Return an error to the producer. */
     record Refuse<T>(T ticket, Errors error) implements LeaderEffect<T> {}
 
     /** Let readers see up to here (exclusive). */
@@ -41,7 +41,7 @@ public sealed interface LeaderEffect<T> {
     /**
      * Answer a position that was kept ({@link LeaderReplica#keeps}): there is something new. It is kept no longer.
      *
-     * @param session in which the follower told it; if that is not its session any more, it tells its position by itself
+     * @param session in which the follower sent the position; in a newer session it sends the position again by itself
      */
     record Answer<T>(int followerId, FetchPosition position, FollowerSession<?> session) implements LeaderEffect<T> {}
 

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a node whom to ask anew for what it copies, when the metadata has changed. Looks at what changed alone. */
+/** Finds the leaders that a follower must fetch from again after a change of metadata. It looks only at the changes. */
 public final class LeaderNews {
 
     private final int nodeId;
@@ -18,7 +18,10 @@ public final class LeaderNews {
         this.nodeId = nodeId;
     }
 
-    /** The nodes that came to lead a partition that this node copies, began a new epoch, or live on without it; since the last image that was told. */
+    /**
+     * The nodes that, since the last call, came to lead a partition that this node copies, began a new epoch, or live on without
+     * it.
+     */
     public Set<Integer> since(ClusterImage newest) {
         Set<Integer> leaders = new TreeSet<>();
         newest.topicsSince(seen)

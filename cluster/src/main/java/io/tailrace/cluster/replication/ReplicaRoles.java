@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What one node does with its partitions as the metadata changes: which logs it opens, leads, follows, and which it deletes.
  *
- * <p><b>Opening.</b> A partition that the node is to follow is opened at once. One that it leads waits for the first request, so an image with ten
- * thousand new partitions costs nothing. If no other node has a replica, it is closed again when nobody uses it. A log is created for a follower or for a write, never for a consumer's read. A log that cannot be
- * opened is tried again with each {@link RoleEvent.Ticked}.
+ * <p><b>Opening.</b> A partition that the node is to follow is opened at once. One that it leads waits for the first request, so
+ * an image with ten thousand new partitions costs nothing. If no other node has a replica, it is closed again when it is idle. A
+ * log is created for a follower or for a write, never for a consumer's read. A log that cannot be opened is tried again with each
+ * {@link RoleEvent.Ticked}.
  *
  * <p><b>This start of the node.</b> While a node reads the metadata log again, images of long ago pass by. An image that does not name this start
  * ({@code incarnationId}) gives no role: to lead on in an epoch that an earlier start led would let two histories share it. Nor does it
@@ -440,7 +441,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         return Map.copyOf(epochs);
     }
 
-    /** Whether this node leads an open partition that nobody follows, so that it can wait for the next request as it did for the first. */
+    /** Whether this node leads an open partition without followers, which may be closed until the next request. */
     private boolean isOnlyHere(TopicIdPartition partition) {
         PartitionImage known = find(image, partition);
         return known != null

@@ -26,7 +26,7 @@ public sealed interface RoleEvent {
     /** An open partition could not take the role it was given, since its log is offline. */
     record RoleFailed(TopicIdPartition partition) implements RoleEvent {}
 
-    /** Nobody has used an open partition for a while. */
+    /** An open partition has been idle for a while. */
     record Unused(TopicIdPartition partition) implements RoleEvent {}
 
     /** Time has passed: what could not be opened is tried again. */

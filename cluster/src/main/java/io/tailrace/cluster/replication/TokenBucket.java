@@ -2,8 +2,9 @@
 package io.tailrace.cluster.replication;
 
 /**
- * Holds bytes, or whatever is counted, back to a rate. It fills at the rate up to one second's worth, if nothing else is said; whoever may take at all takes as much as it has, and what is more
- * than there was is owed. So a batch larger than a second's worth passes, and is paid for afterwards; on the average the rate is kept.
+ * Limits the rate of bytes or other units. By default it holds up to one second's worth. A caller that may take anything may take
+ * any amount, and the excess is a debt. So a batch larger than a second's worth passes and is paid for afterwards, and the
+ * average rate holds.
  *
  * <p>Not safe for several threads. Times are milliseconds of any one clock; one that goes back stands still here.
  */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who may acknowledge what: the leader's side of a partition. Start reading at {@link io.tailrace.cluster.replication.LeaderReplica}.
+ * Replication: the leader's side of a partition decides which records are acknowledged. Start reading at
+ * {@link io.tailrace.cluster.replication.LeaderReplica}.
  *
  * <p>Pure machines; each is owned by the thread of its partition's shard.
  */

@@ -6,9 +6,9 @@ public enum AcknowledgeType {
     /** There is no record at this offset. */
     GAP,
     ACCEPT,
-    /** Somebody is to have it again. */
+    /** The record is to be delivered again. */
     RELEASE,
-    /** Nobody is to have it again. */
+    /** The record is not to be delivered again. */
     REJECT,
     /** The consumer needs more time. */
     RENEW;

@@ -30,7 +30,7 @@ public enum DeliveryState {
         return this == ACKNOWLEDGED || this == ARCHIVED;
     }
 
-    /** By Kafka's number. Nobody has what was acquired from a leader that is gone. */
+    /** By Kafka's number. Locks do not survive a change of leader. */
     static DeliveryState of(byte code) {
         return switch (code) {
             case 0, 1 -> AVAILABLE;

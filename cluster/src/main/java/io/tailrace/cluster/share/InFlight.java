@@ -6,12 +6,12 @@ package io.tailrace.cluster.share;
  *
  * @param deliveries how often they were handed out
  * @param holder the member that has them; empty unless they are acquired
- * @param untilMs of those that are acquired: when the holder loses them. Of those that are available: before when nobody may have them, or 0
+ * @param untilMs for acquired records, when the lock expires. For available ones, the earliest time of delivery, or 0
  * @param sinceMs of those that are acquired: when the holder got them
  */
 record InFlight(long first, long last, DeliveryState state, int deliveries, String holder, long untilMs, long sinceMs) {
 
-    /** Nobody may have them before {@link KeyOrder} says so. */
+    /** The records are not delivered until {@link KeyOrder} releases them. */
     static final long NOT_THEIR_TURN = Long.MAX_VALUE;
 
     static InFlight unheld(long first, long last, DeliveryState state, int deliveries) {
@@ -26,12 +26,12 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return state == DeliveryState.ACQUIRED && holder.equals(member);
     }
 
-    /** Whether somebody may have them now. */
+    /** Whether they may be delivered now. */
     boolean isReady() {
         return state == DeliveryState.AVAILABLE && untilMs == 0;
     }
 
-    /** These records in another state, and with nobody. */
+    /** These records in another state, without a holder. */
     InFlight as(DeliveryState next) {
         return unheld(first, last, next, deliveries);
     }
@@ -49,7 +49,7 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return new InFlight(from, to, state, deliveries, holder, untilMs, sinceMs);
     }
 
-    /** Whether nothing is lost if this one and the next are one. Of what is done with, nobody asks how. */
+    /** Whether this range and the next can be merged without loss. Finished records merge whatever their outcome was. */
     boolean isLike(InFlight next) {
         return state.isFinal() && next.state.isFinal()
                 || state == next.state

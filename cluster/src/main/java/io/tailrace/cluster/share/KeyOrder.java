@@ -10,8 +10,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Whose turn it is where records of one key are handed out one after the other: the first of a key that is not done with. A record counts as done
- * when that is written, or the next leader would hand it out once more, after those behind it.
+ * Delivers records of one key one at a time, in offset order. A record counts as finished only when that state is written.
+ * Otherwise the next leader would deliver it again, after later records of its key.
  */
 final class KeyOrder {
 
@@ -49,7 +49,7 @@ final class KeyOrder {
         return line.size() == 1;
     }
 
-    /** Nobody gets these records any more; both offsets are inclusive. */
+    /** These records are not delivered again; both offsets are inclusive. */
     void done(long first, long last) {
         done.addAll(keys.subMap(first, last + 1).keySet());
     }
@@ -65,7 +65,7 @@ final class KeyOrder {
         beingWritten = new ArrayList<>();
     }
 
-    /** What was about to be written is. Returns the records whose turn it is now. */
+    /** The pending state is written. Returns the records that may be delivered now. */
     List<Long> written() {
         List<Long> next = new ArrayList<>();
         for (Long offset : beingWritten) {

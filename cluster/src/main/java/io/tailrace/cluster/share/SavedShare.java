@@ -6,13 +6,13 @@ import java.util.List;
 /**
  * What is kept of a {@link SharePartition}.
  *
- * @param startOffset all before it is done with; -1 if nobody has decided yet where to begin
+ * @param startOffset all earlier records are finished; -1 if the start is not decided yet
  * @param doneCount how many records at or above it are done with
  * @param batches what is to be said of records at or above it; all others are available and were never handed out
  */
 public record SavedShare(long startOffset, int doneCount, List<StateBatch> batches) {
 
-    /** Nobody has read anything, and where to begin is still to be decided. */
+    /** No member has read anything, and the start is not decided yet. */
     public static final long UNDECIDED = -1;
 
     public SavedShare {

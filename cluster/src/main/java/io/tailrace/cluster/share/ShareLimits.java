@@ -24,7 +24,7 @@ public record ShareLimits(int lockMs, int deliveries, int locks, int pauseMs, in
         return new ShareLimits(lockMs, deliveries, locks, pauseMs, longestPauseMs, wanted);
     }
 
-    /** Before when nobody may have a record that comes back now; 0 if there is no pause. */
+    /** The earliest time at which a record that is released now may be delivered again; 0 if there is no pause. */
     long pausedUntilMs(int times, long nowMs) {
         if (pauseMs == 0) {
             return 0;

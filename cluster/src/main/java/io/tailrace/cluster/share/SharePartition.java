@@ -189,7 +189,7 @@ public final class SharePartition {
         return taking.taken();
     }
 
-    /** Records whose turn it is not wait from now on. */
+    /** From now on, records wait for earlier records of their key. */
     private void learnKeys(FoundBatch batch) {
         KeyOrder order = keys;
         if (order == null || batch.last() < order.knownTo()) {
@@ -209,7 +209,7 @@ public final class SharePartition {
         order.knowTo(batch.last() + 1);
     }
 
-    /** There are no records between these offsets, both inclusive: whoever holds one there will say the same. */
+    /** There are no records between these offsets, both inclusive. A member that holds one of them will report the same. */
     public void nothingBetween(long first, long last) {
         long from = Math.max(first, startOffset);
         if (from > last) {
@@ -234,7 +234,7 @@ public final class SharePartition {
         changed = true;
     }
 
-    /** Nobody gets these records any more. */
+    /** These records are not delivered again. */
     private void doneWith(InFlight range) {
         if (keys != null) {
             keys.done(range.first(), range.last());
@@ -289,7 +289,7 @@ public final class SharePartition {
         return giveBack(range -> range.isHeldBy(member), limits, nowMs);
     }
 
-    /** Takes records back whose holders have been silent for too long, and ends pauses. Returns whether there was anything to do. */
+    /** Releases records with expired locks, and ends pauses. Returns whether there was anything to do. */
     public boolean expire(ShareLimits limits, long nowMs) {
         List<InFlight> rested = ranges.all().stream()
                 .filter(range -> range.state() == DeliveryState.AVAILABLE && !range.isReady())
@@ -307,7 +307,7 @@ public final class SharePartition {
         return !back.isEmpty();
     }
 
-    /** Who has what, by offset. */
+    /** The locked records and their holders, by offset. */
     public List<Lock> locks() {
         return ranges.all().stream()
                 .filter(range -> range.state() == DeliveryState.ACQUIRED)
@@ -414,7 +414,7 @@ public final class SharePartition {
         return changed;
     }
 
-    /** What is to be written. Records that somebody holds are available to whoever reads it, with their deliveries counted. */
+    /** The state to write. Locked records are saved as available, with their deliveries counted. */
     public SavedShare save() {
         changed = false;
         if (keys != null) {

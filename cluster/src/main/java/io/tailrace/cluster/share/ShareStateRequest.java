@@ -13,12 +13,15 @@ public sealed interface ShareStateRequest {
     /**
      * A group is to read a partition, from the beginning that is given here.
      *
-     * @param stateEpoch greater than that of any earlier beginning; who writes with another one is refused from now on
+     * @param stateEpoch greater than that of any earlier initialization; writes with another epoch are rejected from now on
      * @param startOffset or {@link SavedShare#UNDECIDED}, which changes nothing for a group that has read the partition
      */
     record Initialise(ShareKey key, int stateEpoch, long startOffset) implements ShareStateRequest {}
 
-    /** @param leaderEpoch of who reads to go on from there, so that earlier leaders are refused; {@link #ANY_LEADER} for anybody else */
+    /**
+     * @param leaderEpoch of a leader that takes the partition over, which fences earlier leaders; {@link #ANY_LEADER} for other
+     *     readers
+     */
     record Read(ShareKey key, int leaderEpoch) implements ShareStateRequest {}
 
     /** @param news what is known already may be left out */

@@ -21,7 +21,7 @@ final class Taking {
     private final long untilMs;
     private long room;
 
-    /** @param giveUp told of records that were delivered too often already */
+    /** @param giveUp receives records that were already delivered too often */
     Taking(
             InFlightRanges ranges,
             Consumer<InFlight> giveUp,
@@ -94,8 +94,8 @@ final class Taking {
     }
 
     /**
-     * How many records of a range go out together. One record that kills whoever gets it must not use up the deliveries of its neighbours:
-     * what has failed before goes out in ever smaller parts, and each record by itself the last time.
+     * How many records of a range are delivered together. A record that crashes its consumer must not use up the deliveries of
+     * its neighbours. So failed records go out in ever smaller parts, and alone the last time.
      */
     private long portion(InFlight range) {
         int suspicion = Math.max(FIRST_SUSPICION, limits.deliveries() / 2);

@@ -18,10 +18,10 @@ import java.util.Map;
  */
 final class EarlyCommits {
 
-    /** By transactional id, who was told to ask again. */
+    /** The producers that were asked to retry, by transactional id. */
     private final Map<String, ProducerIdentity> told = new HashMap<>();
 
-    /** Whether to tell the producer to ask again; once for each epoch. */
+    /** Whether the producer should retry; true once for each epoch. */
     boolean asksTooEarly(End commit) {
         ProducerIdentity producer = new ProducerIdentity(commit.producerId(), commit.producerEpoch());
         return commit.protocol() instanceof OwnEpoch && !producer.equals(told.put(commit.transactionalId(), producer));

@@ -37,7 +37,7 @@ final class StaleRequestFilter {
         return false;
     }
 
-    /** A transaction began or ended by a request of this connection: what others were told before says nothing of it. */
+    /** A request of this connection began or ended a transaction, so earlier responses on other connections no longer count. */
     void turned(String transactionalId, long connectionId) {
         ArrayDeque<Long> only = new ArrayDeque<>(1);
         only.add(connectionId);

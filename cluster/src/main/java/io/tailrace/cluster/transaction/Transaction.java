@@ -8,7 +8,7 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * What is true of one transactional id. Immutable.
  *
- * @param producerEpoch whoever comes with a lower one is a producer that has been replaced. Of an ending transaction: what its markers carry
+ * @param producerEpoch a producer with a lower one has been replaced. For an ending transaction, the epoch of its markers
  * @param timeoutMs how long a transaction may take before it is aborted
  * @param partitions of the transaction that is ongoing or ending
  * @param startMs when that one began, milliseconds since the epoch; -1 without one
@@ -50,7 +50,7 @@ public record Transaction(
 
         REPLACED,
 
-        /** It never had the transactional id, or so long ago that nobody knows. */
+        /** It never had the transactional id, or too long ago to be remembered. */
         UNKNOWN
     }
 
@@ -98,7 +98,7 @@ public record Transaction(
         return ending(commit, fencingEpoch(), next, nowMs);
     }
 
-    /** Aborted by somebody else: whoever has the transaction open is a producer of the past. */
+    /** Aborts the open transaction from outside, and fences its producer. */
     Transaction fenced(long nowMs) {
         return ending(false, fencingEpoch(), Succession.NONE, nowMs);
     }

@@ -32,7 +32,7 @@ public sealed interface TransactionAnswer {
     /** Done, or why not. */
     record Done(Errors error) implements TransactionAnswer {}
 
-    /** Transactions whose partitions are to be told how they ended; at least one. */
+    /** Ended transactions that still need their markers; at least one. */
     record Ending(List<Transaction> transactions) implements TransactionAnswer {}
 
     /** In the order of their ids. */

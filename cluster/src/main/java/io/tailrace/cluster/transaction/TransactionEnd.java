@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * EMPTY      | INVALID_TXN_STATE
  * </pre>
  *
- * <p>A producer that commits what was aborted was too slow: its time ran out (PRODUCER_FENCED, after which applications begin anew; KAFKA-20785). One that aborts
- * what it has committed is at fault (INVALID_TXN_STATE).
+ * <p>A producer that commits an aborted transaction has timed out. It gets PRODUCER_FENCED, after which applications restart
+ * (KAFKA-20785). One that aborts what it has committed gets INVALID_TXN_STATE.
  *
  * @param next what is to be written; null if nothing changes
  * @param commitsNothing whether the producer of now wants to commit, and has no transaction
@@ -66,7 +66,7 @@ record TransactionEnd(Ended answer, @Nullable Transaction next, boolean commitsN
         if (end.commit()) {
             return new TransactionEnd(Ended.refused(Errors.INVALID_TXN_STATE), null, true);
         }
-        // Nothing was written, so nobody has to be told. Batches that were refused must not come late, into the next
+        // Nothing was written, so no markers are needed. Rejected batches must not arrive late, in the next
         // transaction.
         return decided(
                 known.endingWithNextEpoch(false, end.freshProducerId(), nowMs).ended(nowMs));

@@ -105,7 +105,8 @@ public final class TransactionMachine
         boolean names = request.producerId() >= 0;
         boolean repeats = names && (asked.equals(before.get(id)) || usedUp(known, asked));
         boolean isCurrent = asked.equals(new ProducerIdentity(known.producerId(), known.producerEpoch()));
-        // Whoever has a transaction open under the new epoch has heard of it: that the old one asks again is late.
+        // A producer with an open transaction under the new epoch knows that epoch, so a repeat with the old one is
+        // stale.
         boolean late = repeats && known.status() == TransactionStatus.ONGOING;
         if (names && !isCurrent && (late || !repeats)) {
             return Begun.refused(Errors.PRODUCER_FENCED);
@@ -181,7 +182,7 @@ public final class TransactionMachine
             return Errors.NONE;
         }
         if (!goesOn && !timely) {
-            return Errors.CONCURRENT_TRANSACTIONS; // else a late request would open a transaction that nobody ends
+            return Errors.CONCURRENT_TRANSACTIONS; // else a late request would open a transaction that never ends
         }
         Transaction wider = known.with(add.partitions(), turn.nowMs());
         turn.persist(TransactionRecords.written(wider));
@@ -287,7 +288,7 @@ public final class TransactionMachine
         if (known.status().isEnding()) {
             decided.remove(told.transactionalId());
             if (!waiting.isAwaited(told.transactionalId())) {
-                turn.noHurry(); // who reads the log without this record tells the partitions once more, which know
+                turn.noHurry(); // without this record, the markers are only written again
             }
             turn.persist(TransactionRecords.written(known.ended(turn.nowMs())));
             turn.cancelTimer(new WaitingAdds.Impatient(told.transactionalId()));

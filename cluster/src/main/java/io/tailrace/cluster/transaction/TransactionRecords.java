@@ -68,7 +68,7 @@ public final class TransactionRecords implements CoordinatorRecordCodec.Types {
                         .setProducerEpoch(transaction.producerEpoch())
                         .setTransactionTimeoutMs(transaction.timeoutMs())
                         .setTransactionStatus(transaction.status().id())
-                        // None is told apart from an empty list: a transaction that has not begun.
+                        // Null differs from an empty list: it means a transaction that has not begun.
                         .setTransactionPartitions(transaction.status() == TransactionStatus.EMPTY ? null : partitions)
                         .setTransactionStartTimestampMs(transaction.startMs())
                         .setTransactionLastUpdateTimestampMs(transaction.updatedMs())

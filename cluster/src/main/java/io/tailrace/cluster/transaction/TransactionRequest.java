@@ -4,15 +4,15 @@ package io.tailrace.cluster.transaction;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
-/** What somebody wants of the transaction coordinator of one partition. Each stands with its {@link TransactionAnswer}. */
+/** A request to the transaction coordinator of one partition. Each names its {@link TransactionAnswer}. */
 public sealed interface TransactionRequest {
 
     /** How a request shows that it is about the transaction that is open now, and no late one about an earlier transaction. */
     sealed interface Protocol {
 
         /**
-         * Transactions of one producer share its epoch (KIP-98). What tells them apart is that a client waits for the response to one request before it
-         * sends the next: see {@link StaleRequestFilter}.
+         * Transactions of one producer share its epoch (KIP-98). They can be distinguished only because a client waits for each
+         * response before its next request: see {@link StaleRequestFilter}.
          *
          * @param connectionId by which the request came
          */
@@ -23,8 +23,8 @@ public sealed interface TransactionRequest {
     }
 
     /**
-     * A producer begins, or begins anew: whoever used the id before is shut out, and what it left open is aborted first. Answered with {@link
-     * TransactionAnswer.Begun}.
+     * A producer starts or restarts. Earlier producers of the id are fenced, and their open transaction is aborted first.
+     * Answered with {@link TransactionAnswer.Begun}.
      *
      * @param producerId that the producer had, if it only wants the next epoch (KIP-360); else -1
      * @param producerEpoch goes with it
@@ -74,9 +74,10 @@ public sealed interface TransactionRequest {
     }
 
     /**
-     * Whoever tells the partitions asks for work. Answered with {@link TransactionAnswer.Ending} as soon as there is some that is not in hand.
+     * The writer of markers asks for work. Answered with {@link TransactionAnswer.Ending} as soon as there is a transaction that
+     * it does not have yet.
      *
-     * @param inHand ids of transactions whose partitions are being told
+     * @param inHand ids of the transactions that it is already writing markers for
      */
     record TakeEnding(Set<String> inHand) implements TransactionRequest {
         public TakeEnding {

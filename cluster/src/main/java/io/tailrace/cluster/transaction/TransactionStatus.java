@@ -11,7 +11,7 @@ import java.util.Optional;
  *                    └──> PREPARE_ABORT ───> COMPLETE_ABORT ───> ONGOING ...
  * </pre>
  *
- * With the record of a PREPARE status in the log the outcome is decided; what is left is to tell the partitions.
+ * A PREPARE status in the log decides the outcome; only the markers remain to be written.
  */
 public enum TransactionStatus {
     EMPTY(0, "Empty"),

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Producers that begin their next transaction while the partitions of the last one are being told how it ended. They wait here for a moment: to send them
- * away with CONCURRENT_TRANSACTIONS would cost them many times as long. Soft state.
+ * Producers that begin their next transaction while the markers of the last one are being written. They wait here for a moment,
+ * because a retry after CONCURRENT_TRANSACTIONS would take many times as long. Soft state.
  */
 final class WaitingAdds {
 

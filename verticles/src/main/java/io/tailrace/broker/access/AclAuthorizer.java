@@ -20,7 +20,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  */
 public final class AclAuthorizer implements Authorizer {
 
-    /** Nobody can log in as one: it is what nodes call themselves. */
+    /** The principal type of nodes; no client can log in with it. */
     private static final String NODE = "Node";
 
     /** @param ownRight the rules for just the one name that others do not reach */
@@ -34,7 +34,7 @@ public final class AclAuthorizer implements Authorizer {
 
     /**
      * @param superUsers may do everything; a group's members are meant by {@code Group:NAME}
-     * @param openWithoutRule whether everybody may use what no rule is about
+     * @param openWithoutRule whether a resource without any rule is open to all users
      * @param ownRight a topic that rules for many names do not open; empty for none
      */
     public AclAuthorizer(

@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
-/** Somebody who is known by the certificate that came with the TLS handshake, or by nothing. */
+/** A client that is identified by its certificate from the TLS handshake, or anonymous without one. */
 record CertificateHolder(KafkaPrincipal principal) implements ConnectionAuthenticator {
 
     /** @param names what a distinguished name is called, {@code ssl.principal.mapping.rules} */

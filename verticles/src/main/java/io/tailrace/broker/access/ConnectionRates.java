@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many connections a second may come to this node, to one of its listeners, and from an address (KIP-612). One that comes too soon waits for
- * its turn, unread; one whose turn is too far away is closed. Any thread.
+ * Limits new connections per second for this node, a listener and an address (KIP-612). An early connection waits unread for its
+ * turn, or is closed if that is too far away. Safe from any thread.
  */
 final class ConnectionRates {
 
@@ -32,7 +32,7 @@ final class ConnectionRates {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionRates.class);
 
-    /** Shorter than the time that a client has to tell who it is. */
+    /** Shorter than the time that a client has to log in. */
     private static final long PATIENCE_MS = 5_000;
 
     private final Vertx vertx;
@@ -81,7 +81,7 @@ final class ConnectionRates {
         return new Claim(AddressQuotas.ENTITY, quota, Math.max(1, rate), 1, 1);
     }
 
-    /** Host names are looked up, which may take time; each change of any quota does that anew. */
+    /** Resolves host names, which may take time. Each change of any quota resolves them again. */
     private void learn(ClusterImage image) {
         AccessImage access = image.access();
         if (access.quotas().equals(known.quotas())) {

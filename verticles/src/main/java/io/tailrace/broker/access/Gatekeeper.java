@@ -47,7 +47,7 @@ public final class Gatekeeper {
 
     /**
      * @param config as it is now; whether a listener encrypts or asks for passwords does not change
-     * @param audit told of who could not log in; empty if nobody wants to know
+     * @param audit receives failed logins; empty if there is no audit log
      * @param settings the value in force of a key of this node
      */
     public Gatekeeper(
@@ -111,7 +111,7 @@ public final class Gatekeeper {
     }
 
     /**
-     * The same for whom the gateway lets in.
+     * The same for users of the gateway.
      *
      * @param secret of the cluster; empty for a node alone, which makes one up: no other has to know what it seals
      */
@@ -141,7 +141,7 @@ public final class Gatekeeper {
                 .map(sasl -> new Passwords(metadata, sasl.users()));
     }
 
-    /** Asks those who connect to a listener who they are. */
+    /** Creates the authenticators for a listener's connections. */
     public ConnectionAuthenticator.Factory authenticators(ListenerAddress listener) {
         if (config.get().sasl().containsKey(listener.name())) {
             return (remote, session) -> {

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A log-in service that speaks OpenID Connect. It tells itself where its pages and keys are (OpenID Connect Discovery); that is asked again from time to time, and what was
- * known goes on to count while it does not answer.
+ * A login service that speaks OpenID Connect. It publishes the locations of its pages and keys (OpenID Connect Discovery). They
+ * are fetched again from time to time; the known ones stay valid while it does not answer.
  */
 final class OpenIdLogin implements LoginService {
 

@@ -22,7 +22,7 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
  */
 record Passwords(MetadataView metadata, Map<String, String> configured) {
 
-    /** Before a refusal: who guesses is to guess slowly. Kafka's {@code connection.failed.authentication.delay.ms}. */
+    /** The delay before a refusal, which slows down guessing. Kafka's {@code connection.failed.authentication.delay.ms}. */
     static final long REFUSAL_DELAY_MS = 100;
 
     private static final String SEAL = "HmacSHA256";
@@ -37,9 +37,10 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
     }
 
     /**
-     * A code over a text, keyed with what the cluster keeps of a user's password. Empty for who is in this node's configuration alone.
+     * An authentication code over a text, keyed with the user's stored credential. Empty for a user that exists only in this
+     * node's configuration.
      *
-     * @param secret of the cluster: without it somebody could try passwords until one makes the same code
+     * @param secret of the cluster: without it an attacker could try passwords until one makes the same code
      */
     Optional<byte[]> seal(String user, byte[] secret, byte[] text) {
         return Arrays.stream(ScramMechanism.values())

@@ -7,16 +7,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** How much of what they may have was taken by those who have quotas. Any thread. */
+/** How much of its quota each entity has used. Safe from any thread. */
 final class QuotaAccounts {
 
-    /** Who was idle longest is forgotten above that, with what is owed. */
+    /** Above this number the account that was idle longest is dropped, with its debt. */
     private static final int ACCOUNTS_MAX = 10_000;
 
     /**
-     * What is taken, and from whom.
+     * An amount, and the account that it is charged to.
      *
-     * @param payer who shares the account
+     * @param payer the entity that shares the account
      * @param quota its name; one payer has an account for each
      * @param perSecond the rate, 1 or more
      * @param burstSeconds so many seconds' worth may be saved up
@@ -38,14 +38,17 @@ final class QuotaAccounts {
     /** The longest idle first. */
     private final Map<Account, Balance> balances = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Takes it, and tells how long it is until there is something again, in milliseconds. */
+    /** Charges the amount. Returns the milliseconds until the account has credit again. */
     synchronized long take(Claim claim, long nowMs) {
         TokenBucket bucket = bucket(claim, nowMs);
         bucket.take(claim.amount(), nowMs);
         return bucket.openAtMs(nowMs) - nowMs;
     }
 
-    /** Takes from all accounts if each has something within {@code patienceMs}, and tells how long that is; else takes nothing, and -1. */
+    /**
+     * Charges all accounts if each has credit within {@code patienceMs}, and returns that wait. Otherwise charges nothing and
+     * returns -1.
+     */
     synchronized long takeWithin(List<Claim> claims, long patienceMs, long nowMs) {
         long waitMs = 0;
         for (Claim claim : claims) {

@@ -51,7 +51,7 @@ final class Quotas implements RequestThrottle, MutationQuota {
     private static final Set<ApiKeys> MUTATING =
             Set.of(ApiKeys.CREATE_TOPICS, ApiKeys.DELETE_TOPICS, ApiKeys.CREATE_PARTITIONS);
 
-    /** Nobody is known yet who could pay. */
+    /** The client is not known yet, so no quota can be charged. */
     private static final Set<ApiKeys> FREE = Set.of(ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
     private final MetadataView metadata;

@@ -43,7 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks who connects by SASL (KIP-43, KIP-152): PLAIN, SCRAM (RFC 5802), or OAUTHBEARER (RFC 7628), with the server sides of kafka-clients.
+ * Authenticates clients by SASL (KIP-43, KIP-152): PLAIN, SCRAM (RFC 5802), or OAUTHBEARER (RFC 7628), with the server sides of
+ * kafka-clients.
  *
  * <pre>
  * state    | SaslHandshake                     | SaslAuthenticate
@@ -53,7 +54,8 @@ import org.slf4j.LoggerFactory;
  * REFUSED  | ILLEGAL_SASL_STATE                | ILLEGAL_SASL_STATE
  * </pre>
  *
- * <p>A login ends with its token, or after {@code connections.max.reauth.ms}; newer clients are told so and log in again before.
+ * <p>A login expires with its token, or after {@code connections.max.reauth.ms}. Newer clients get that time and log in again
+ * before.
  *
  * <p>After SaslHandshake version 0 the tokens come without a request around them, and a refusal ends the connection.
  */
@@ -97,9 +99,9 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
     private volatile boolean byDelegation;
 
     /**
-     * How those who connect to a listener can log in.
+     * How the clients of a listener can log in.
      *
-     * @param tokens whose are taken, if any are
+     * @param tokens the check for tokens, if the listener accepts any
      * @param longestLoginMs 0 if a login does not end by itself
      */
     record Terms(List<String> mechanisms, Optional<TokenCheck> tokens, long longestLoginMs) {}
@@ -148,7 +150,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
 
     private SaslHandshakeResponseData choose(short version, String mechanism) {
         SaslHandshakeResponseData response = new SaslHandshakeResponseData().setMechanisms(terms.mechanisms());
-        // Whoever shows again who it is goes on with requests, among which a bare token would not be known as one.
+        // A client that logs in again continues with requests, among which a bare token could not be recognised.
         if (state != State.NEW && (state != State.KNOWN || version == 0)) {
             return response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
         }
@@ -212,7 +214,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
         if (state != State.CHOSEN || asked == null) {
             return Future.succeededFuture(refusal(Errors.ILLEGAL_SASL_STATE, "SaslHandshake comes first."));
         }
-        // One token at a time: who logs in again may send more than one request.
+        // One token at a time: a client that logs in again may send more than one request.
         server = null;
         return evaluate(context, asked, token)
                 .map(answer -> {
@@ -245,7 +247,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
                 });
     }
 
-    /** The login begins; tells how long it lasts, 0 for as long as the connection. */
+    /** Starts the login. Returns how long it lasts; 0 for as long as the connection. */
     private long begin(SaslServer complete) {
         long lifetimeMs = terms.longestLoginMs() > 0 ? terms.longestLoginMs() : Long.MAX_VALUE;
         if (complete.getNegotiatedProperty(SaslInternalConfigs.CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY)
@@ -289,7 +291,10 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
                         "Authentication failed: invalid credentials with SASL mechanism " + mechanism));
     }
 
-    /** A client that shows a bad token is told so, and has one more word before it is refused. Some hang up instead (franz-go). */
+    /**
+     * A client with a bad token gets the error, and sends one more message before it is refused. Some disconnect instead
+     * (franz-go).
+     */
     private void noteBadToken(RequestContext context, String mechanism) {
         String reason = tokenLogin == null ? null : tokenLogin.refusal();
         if (reason != null) {

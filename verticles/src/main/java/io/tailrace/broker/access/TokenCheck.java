@@ -30,7 +30,7 @@ import org.jose4j.lang.JoseException;
 import org.jose4j.lang.UnresolvableKeyException;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a token is good, and whose it is: signed by the issuer, for this cluster, and not yet at its end. */
+/** Validates a token and finds its user: it must be signed by the issuer, meant for this cluster, and not expired. */
 final class TokenCheck {
 
     /** Only what is signed with a key that its issuer alone has; never a token without a signature, nor one with a public key for a password. */
@@ -120,7 +120,10 @@ final class TokenCheck {
         return keys.renew();
     }
 
-    /** What one of them says of a good token. If its key is unknown to all, theirs are fetched anew first; else that is known at once. */
+    /**
+     * The result of the first check that accepts the token. If none knows its key, their keys are fetched again first; otherwise
+     * it completes at once.
+     */
     static Future<Good> verify(List<TokenCheck> checks, String token) {
         try {
             return Future.succeededFuture(check(checks, token));
@@ -144,7 +147,7 @@ final class TokenCheck {
             try {
                 return one.check(token);
             } catch (BadTokenException bad) {
-                // Who knows the key knows best what is wrong.
+                // The check that knows the key has the best error message.
                 telling = telling.isKeyUnknown() || one == checks.getFirst() ? bad : telling;
             }
         }

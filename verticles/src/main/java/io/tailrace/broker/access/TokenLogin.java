@@ -13,7 +13,7 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerExtensionsValidat
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallback;
 import org.jspecify.annotations.Nullable;
 
-/** One login with a token: tells kafka-clients' server side of OAUTHBEARER whether it is good, and remembers why not. */
+/** One login with a token: validates it for kafka-clients' server side of OAUTHBEARER, and remembers the reason of a failure. */
 final class TokenLogin implements AuthenticateCallbackHandler {
 
     private final TokenCheck tokens;

@@ -25,12 +25,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The same rules and passwords for visitors of the gateway.
  *
- * @param passwords absent if nobody is asked for one
- * @param secret that all nodes of the cluster know, and nobody else
+ * @param passwords absent if no password is required
+ * @param secret the secret that the nodes of the cluster share
  * @param names what the holders of certificates are called; absent if none are shown
  * @param tokens checks tokens for programs; absent if they are not taken
  * @param login where browsers log in; absent if they ask for passwords themselves
- * @param audit told of log-ins and refusals; absent if nobody wants to know
+ * @param audit receives logins and refusals; absent if there is no audit log
  */
 record VisitorAccess(
         Vertx vertx,
@@ -67,7 +67,7 @@ record VisitorAccess(
         return passwords.isPresent();
     }
 
-    /** Where nobody is asked for a password, nobody looks at a seal either. */
+    /** Without passwords, seals are not checked either. */
     @Override
     public Optional<byte[]> seal(String user, byte[] text) {
         return passwords.map(known -> known.seal(user, secret, text)).orElseGet(() -> Optional.of(new byte[0]));

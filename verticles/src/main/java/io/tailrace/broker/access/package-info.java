@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who is at the other end of a connection, and what they may do. What a listener asks for is decided by {@link io.tailrace.broker.access.Gatekeeper}; the rules themselves are {@link
- * io.tailrace.cluster.access.AclTable}'s.
+ * Authentication, authorization and quotas. {@link io.tailrace.broker.access.Gatekeeper} decides what each listener requires;
+ * {@link io.tailrace.cluster.access.AclTable} has the rules.
  */
 @NullMarked
 package io.tailrace.broker.access;

@@ -10,7 +10,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Tells an administrator's requests from those of consumers, producers and nodes, which use some of the same kinds. Pure. */
+/** Distinguishes an administrator's requests from those of consumers, producers and nodes, which use some of the same APIs. Pure. */
 final class Askers {
 
     /** As Kafka's admin client calls itself. */
@@ -23,7 +23,7 @@ final class Askers {
 
     static boolean isAdministrator(RequestContext context, ApiMessage request) {
         return switch (request) {
-            // Consumers without a group commit in the same way; only the client's name tells them apart.
+            // Consumers without a group commit in the same way; only the client's name differs.
             case OffsetCommitRequestData it ->
                 it.memberId().isEmpty()
                         && it.generationIdOrMemberEpoch() < 0

@@ -7,7 +7,7 @@ import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 
 /**
- * Something that somebody was refused or has changed, or tried to.
+ * A denied request, or a change that a user made or attempted.
  *
  * @param listener that the request came by; HTTP for the console and the gateway
  * @param operation what was asked for: the name of Kafka's request, or of the permission that is missing

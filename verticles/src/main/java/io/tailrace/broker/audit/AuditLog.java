@@ -64,7 +64,7 @@ public final class AuditLog {
     private final Deque<AuditEvent> waiting = new ArrayDeque<>();
     private final Repeats refusals = new Repeats(10_000);
 
-    /** Browsers send a password with each request, and programs a token: the first in an hour is told. */
+    /** Browsers send a password with each request, and programs a token. Only the first login in an hour is logged. */
     private final Repeats logins = new Repeats(3_600_000);
 
     private long dropped;
@@ -88,7 +88,7 @@ public final class AuditLog {
         return AdminActs.isAdministrative(api.key()) ? new WatchedApi<>(api, new Changes()) : api;
     }
 
-    /** Somebody could not log in. */
+    /** A login failed. */
     public void loginRefused(RequestContext context, String mechanism, String reason) {
         refused(context, "LOGIN", "LISTENER", context.listener(), "AUTHENTICATION_FAILED", mechanism + ": " + reason);
     }

@@ -7,7 +7,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** Notes what the rules refuse to who sent a request. */
+/** Records the requests that the rules deny. */
 record AuditedAuthorizer(Authorizer rules, AuditLog log) implements Authorizer {
 
     @Override

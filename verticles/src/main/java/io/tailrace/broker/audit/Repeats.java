@@ -4,9 +4,7 @@ package io.tailrace.broker.audit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * Tells a deed from its repetitions: clients that are refused something ask again, some of them many times a second. Pure; one thread at a time.
- */
+/** Filters out repeated events: clients retry denied requests, some of them many times a second. Pure; one thread at a time. */
 final class Repeats {
 
     private static final int REMEMBERED_MAX = 1_000;
@@ -16,7 +14,7 @@ final class Repeats {
 
     private final long windowMs;
 
-    /** When each was told, the oldest first. */
+    /** When each was last logged, the oldest first. */
     private final Map<Deed, Long> told = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Deed, Long> eldest) {
@@ -24,12 +22,12 @@ final class Repeats {
         }
     };
 
-    /** @param windowMs for so long the same is not told again */
+    /** @param windowMs how long a repetition is not logged */
     Repeats(long windowMs) {
         this.windowMs = windowMs;
     }
 
-    /** Whether to tell it: the last time was long enough ago. */
+    /** Whether to log it, because the last time was long enough ago. */
     boolean isNew(Deed deed, long nowMs) {
         Long last = told.get(deed);
         if (last != null && nowMs - last < windowMs) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who was refused what, and who changed what: written to a topic that is readable by a right of its own. Start reading at {@link
- * io.tailrace.broker.audit.AuditLog}.
+ * The audit log of denied requests and administrative changes, in a topic that needs its own permission to read. Start reading at
+ * {@link io.tailrace.broker.audit.AuditLog}.
  */
 @NullMarked
 package io.tailrace.broker.audit;

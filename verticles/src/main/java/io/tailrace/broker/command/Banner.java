@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What a person reads who has just started a node: where it is, and what to type next. */
+/** The text that a node prints after its start: its addresses, and the commands to try next. */
 final class Banner {
 
     private Banner() {}
@@ -86,7 +86,7 @@ final class Banner {
                 .orElse(listeners.get(0));
     }
 
-    /** As clients are told, or else where the listener is bound. */
+    /** The advertised address, or else the one that the listener is bound to. */
     private static String dialled(ListenerAddress bound, BrokerConfig config, Map<String, Integer> ports) {
         return config.listeners().advertised().stream()
                 .filter(told -> told.name().equals(bound.name()))

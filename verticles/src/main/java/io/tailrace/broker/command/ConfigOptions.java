@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
 
-/** The options by which a command is told its configuration. */
+/** The options that give a command its configuration. */
 final class ConfigOptions {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConfigOptions.class);
@@ -70,7 +70,7 @@ final class ConfigOptions {
                 Optional.ofNullable(System.getProperty("tailrace.home")).map(Path::of);
         Optional<Path> standIn =
                 asked.flatMap(typed -> home.flatMap(it -> KafkaConfigFile.standIn(typed.toString(), it)));
-        standIn.ifPresent(found -> LOG.info("there is no {}; {} stands in for it", asked.orElseThrow(), found));
+        standIn.ifPresent(found -> LOG.info("there is no {}; using {} instead", asked.orElseThrow(), found));
         return standIn.or(() -> asked)
                 .or(() -> home.map(it -> it.resolve("conf/tailrace.properties")).filter(Files::exists));
     }

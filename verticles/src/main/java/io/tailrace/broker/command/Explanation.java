@@ -4,7 +4,7 @@ package io.tailrace.broker.command;
 import java.io.IOException;
 import java.util.Objects;
 
-/** What an operator is told of a failure: the message of its cause where that was written to be read, else its kind too. */
+/** Describes a failure for the operator: the message of its cause, and also its type unless the message was written for people. */
 final class Explanation {
 
     private Explanation() {}

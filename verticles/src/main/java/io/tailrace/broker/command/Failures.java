@@ -15,7 +15,7 @@ public final class Failures {
 
     private Failures() {}
 
-    /** Prints or logs it, and tells the exit code. */
+    /** Prints or logs it, and returns the exit code. */
     public static int handle(Exception failure, String command) {
         if (failure instanceof ConfigException || failure instanceof RefusedException) {
             System.err.println(Help.defaultColorScheme(Help.Ansi.AUTO).errorText("tailrace: " + failure.getMessage()));

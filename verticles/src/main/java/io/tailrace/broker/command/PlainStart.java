@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@code start} that needs no parser: the word, and its options each followed by its value, as scripts, containers and people write it.
  *
- * <p>Why beside picocli: its classes are of a format that the JVM's archive cannot hold, and it reads annotations through proxies that the
- * JVM makes anew each time. That was a quarter of what a start cost. Whatever is not written in this plain way, help and mistakes among it,
- * is left to picocli, so that there is one place that explains usage.
+ * <p>It exists beside picocli for speed. The JVM's archive cannot hold picocli's classes, and the JVM creates proxies for its
+ * annotations at each start. That was a quarter of the cost of a start. All other command lines, including help and mistakes, go
+ * to picocli, so only one place explains usage.
  */
 public final class PlainStart {
 
     private PlainStart() {}
 
-    /** Starts a node and blocks until it is stopped; tells the exit code, or nothing if the words are not a plain start. */
+    /** Starts a node and blocks until it is stopped. Returns the exit code, or nothing if the words are not a plain start. */
     public static OptionalInt run(String[] words) {
         Optional<ConfigOptions> options = read(words);
         if (options.isEmpty()) {

@@ -28,7 +28,7 @@ final class Preflight {
 
     /** Below it a handful of clients and topics exhaust the node: each socket, and each open segment, takes one or more. */
     static final long FEWEST_DESCRIPTORS = 4_096;
-    /** From here on whoever tries Tailrace out meets no limit; thousands of partitions and connections want 65,536. */
+    /** Enough for trying Tailrace out; thousands of partitions and connections need 65,536. */
     static final long ENOUGH_DESCRIPTORS = 10_000;
 
     private static final Path LIMITS = Path.of("/proc/self/limits");
@@ -86,7 +86,7 @@ final class Preflight {
         }
     }
 
-    /** The soft limit, which the JVM has raised to the hard one by itself; empty where the system does not tell, or sets none. */
+    /** The soft limit, which the JVM has raised to the hard one by itself; empty if the system reports or sets none. */
     static OptionalLong openFiles(Path limits) {
         if (!Files.isReadable(limits)) {
             return OptionalLong.empty();

@@ -25,7 +25,8 @@ import java.util.Set;
  * @param beginNodes how many nodes there are when the cluster begins; 0 for as many as {@code bootstrap} has entries
  * @param secret what all nodes of the cluster know; empty only for a node alone
  * @param tls whether nodes encrypt what they say to each other
- * @param certificates what this node shows to others instead of what it makes itself, and whose it believes beside those
+ * @param certificates the certificate that this node presents instead of its own generated one, and further certificates that it
+ *     trusts
  * @param certificateFiles where those are
  * @param voters how many nodes vote in the metadata log; further ones follow it
  * @param replicaLagMaxMs a follower that was not caught up for so long is out of sync
@@ -296,7 +297,7 @@ public record ClusterConfig(
                 settings.get(MOVE_DISK));
     }
 
-    /** Nothing is proved by a secret that is made of what everybody may know. */
+    /** A secret that is derived from public values proves nothing. */
     private static NodeTls.Mode tls(Settings settings) {
         NodeTls.Mode wanted = NodeTls.Mode.valueOf(settings.get(TLS).toUpperCase(Locale.ROOT));
         if (settings.get(SECRET).isPresent() || settings.get(SECRET_FILE).isPresent()) {

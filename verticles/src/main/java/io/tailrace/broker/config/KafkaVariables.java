@@ -37,13 +37,13 @@ final class KafkaVariables {
 
     private static final Path SECRETS = Path.of("/etc/kafka/secrets");
 
-    /** What Kubernetes tells each container of every service: of one named kafka, {@code KAFKA_PORT} and more. */
+    /** Variables that Kubernetes sets in each container for every service: for one named kafka, {@code KAFKA_PORT} and more. */
     private static final Pattern OF_A_SERVICE =
             Pattern.compile(".*_(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_.*)?)");
 
     private KafkaVariables() {}
 
-    /** Whether Kubernetes set the variable, and nobody who configures this node. */
+    /** Whether Kubernetes set the variable, rather than the operator. */
     static boolean isOfAService(String variable, String value) {
         return OF_A_SERVICE.matcher(variable).matches() || variable.endsWith("_PORT") && value.contains("://");
     }

@@ -76,7 +76,7 @@ record KafkaVoters(Map<Integer, PeerAddress> nodes, Optional<PeerAddress> own) {
         return new PeerAddress(kafka.host(), FIRST_PORT + PORTS * (kafka.port() % TRIPLES));
     }
 
-    /** What all nodes of the file know, where no secret is set: as much as Kafka asks of those who come to its controllers. */
+    /** The default secret, known to all nodes of the file. It demands as much as Kafka does of its controllers' peers. */
     String secret() {
         return new TreeMap<>(nodes)
                 .entrySet().stream()

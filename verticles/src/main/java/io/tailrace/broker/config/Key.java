@@ -70,7 +70,7 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         });
     }
 
-    /** A secret that need not be there; no client is told of it. */
+    /** An optional secret, which is never shown to clients. */
     static Key<Optional<String>> password(String name, String doc) {
         return password(name, "any text", doc);
     }

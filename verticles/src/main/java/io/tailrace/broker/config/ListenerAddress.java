@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param name of the listener, upper case; the same in {@code listeners} and {@code advertised.listeners}
  * @param securityProtocol PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
- * @param host what to bind or to tell clients; empty binds every interface
+ * @param host the host to bind or to advertise; empty binds every interface
  * @param port 0 to let the system choose one
  */
 public record ListenerAddress(String name, String securityProtocol, String host, int port) {

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * Where clients reach this node.
  *
  * @param bound what to listen on, at least one, names and ports distinct
- * @param advertised what clients are told; a listener that is not in here tells each client the address that it dialled
+ * @param advertised the addresses for clients; a listener without an entry advertises to each client the address that it dialled
  */
 public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress> advertised) {
 
@@ -101,7 +101,7 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
                 .collect(Collectors.toSet());
     }
 
-    /** A port that the system chooses is not known when the node registers, so the others could not tell clients of it. */
+    /** A port that the system chooses is unknown when the node registers, so other nodes could not advertise it. */
     void refuseUnknownPorts(Settings settings) {
         for (ListenerAddress address : bound) {
             if (address.port() == 0

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who this node is.
+ * The identity of this node.
  *
  * @param id node id, unique in the cluster
  * @param rack where the node stands, for rack-aware placement and fetching from the closest replica

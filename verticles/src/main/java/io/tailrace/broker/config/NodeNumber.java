@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The id of a node with {@code node.id=-1}: what its data says, else the number that its platform gave it as one of several copies. Kubernetes numbers
- * host names ({@code tailrace-3}), Docker numbers containers, whose names only its DNS server knows ({@code demo-tailrace-4.demo_default},
- * {@code tailrace.3.x1y2}).
+ * The id of a node with {@code node.id=-1}: the one in its data, else the number that its platform gave it. Kubernetes numbers
+ * host names ({@code tailrace-3}). Docker numbers containers, and only its DNS server knows their names
+ * ({@code demo-tailrace-4.demo_default}, {@code tailrace.3.x1y2}).
  */
 final class NodeNumber {
 

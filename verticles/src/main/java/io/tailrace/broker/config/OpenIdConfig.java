@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * The company's own log-in service, for browsers (OpenID Connect).
  *
- * @param tokens what is demanded of its tokens; where its keys are, it tells itself
+ * @param tokens the requirements on its tokens; the service publishes the location of its keys
  * @param clientId what this cluster is called there
  * @param clientSecret empty if the service needs none of a client that uses PKCE
  * @param scope what to ask for, with spaces between the words
@@ -39,7 +39,7 @@ public record OpenIdConfig(
 
     static final List<Key<?>> KEYS = List.of(ISSUER, CLIENT_ID, CLIENT_SECRET, SCOPE, CALLBACK);
 
-    /** Empty, with a problem told, if something is missing. */
+    /** Reports a problem and returns empty if something is missing. */
     static Optional<OpenIdConfig> from(Settings settings, ListenerAddress listener) {
         Optional<URI> issuer = address(settings, ISSUER);
         Optional<String> clientId = settings.get(CLIENT_ID);

@@ -21,11 +21,11 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.internals.SecurityUtils;
 
 /**
- * Who is let in, and what they may do.
+ * The settings for authentication and authorization.
  *
  * @param tls by listener, of those that encrypt
  * @param sasl by listener, of those that ask for a password
- * @param acls empty if everybody may do everything
+ * @param acls empty if all users may do everything
  * @param delegation empty if there are to be no delegation tokens
  * @param audits whether refusals and changes are written to a topic
  */
@@ -40,7 +40,7 @@ public record SecurityConfig(
      * How a listener asks for a password, or a token.
      *
      * @param users passwords for PLAIN, by name, beside the users that the cluster knows
-     * @param issuer whose tokens count, if any do
+     * @param issuer the issuer of accepted tokens, if any
      * @param longestLoginMs after which a client has to log in again; 0 for never
      */
     public record Sasl(
@@ -53,10 +53,10 @@ public record SecurityConfig(
         }
     }
 
-    /** @param openWithoutRule whether everybody may use what no rule is about */
+    /** @param openWithoutRule whether a resource without any rule is open to all users */
     public record Acls(Set<KafkaPrincipal> superUsers, boolean openWithoutRule) {}
 
-    /** How long delegation tokens are good, at most and if nobody renews them, and what their passwords are made with. */
+    /** The maximum lifetime of delegation tokens, their expiry without renewal, and the secret for their passwords. */
     public record Delegation(String secret, long lifetimeMs, long expiryMs) {
 
         /** Without the secret. */
@@ -199,7 +199,10 @@ public record SecurityConfig(
         return Map.copyOf(users);
     }
 
-    /** The options of a mechanism's log-in module, in {@code MECHANISM.sasl.jaas.config}; none, with a problem told, if that cannot be read. */
+    /**
+     * The options of a mechanism's login module, in {@code MECHANISM.sasl.jaas.config}. Reports a problem and returns none if
+     * that is unreadable.
+     */
     static Map<String, String> loginOptions(Settings settings, ListenerAddress listener, String mechanism) {
         String key = mechanism.toLowerCase(Locale.ROOT) + "." + JAAS.name();
         Optional<String> jaas = settings.get(listener, JAAS.named(key));

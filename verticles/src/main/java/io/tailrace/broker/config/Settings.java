@@ -63,7 +63,7 @@ final class Settings {
         }
     }
 
-    /** The start goes on, and the operator is told. */
+    /** Warns the operator; the start continues. */
     void warning(String text) {
         warnings.add(text);
     }

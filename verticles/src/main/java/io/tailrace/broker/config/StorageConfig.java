@@ -51,7 +51,10 @@ public record StorageConfig(
                 ScrubConfig.from(settings));
     }
 
-    /** A directory that somebody named is relative to where they stand; the default lies beside the program, wherever that is started from. */
+    /**
+     * A configured directory is relative to the working directory. The default lies beside the program, wherever that is started
+     * from.
+     */
     private static Path home() {
         return Path.of(System.getProperty("tailrace.home", ""));
     }

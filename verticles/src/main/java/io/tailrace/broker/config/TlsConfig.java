@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * How one listener encrypts. Files are read when the configuration is.
  *
- * @param trusted whose certificates are believed; absent for those that the JVM believes
+ * @param trusted the trusted certificates; absent for the JVM's defaults
  * @param clientAuth none, requested or required
  * @param cipherSuites empty for what the JVM offers
  * @param names what the holder of a certificate is called
@@ -111,7 +111,7 @@ public record TlsConfig(
                 .anyMatch(key -> settings.own(listener, key).flatMap(it -> it).isPresent());
     }
 
-    /** Empty, with a problem told, if the listener cannot have it. */
+    /** Reports a problem and returns empty if the listener cannot use TLS. */
     static Optional<TlsConfig> from(Settings settings, ListenerAddress listener) {
         if (settings.get(listener, KEYSTORE).isEmpty()
                 && settings.get(listener, KEY_PEM).isEmpty()) {
@@ -142,7 +142,7 @@ public record TlsConfig(
         return "listener.name." + listener.name().toLowerCase(Locale.ROOT) + "." + key.name();
     }
 
-    /** What is set for one listener alone; none, with a problem told, if it is of no use. */
+    /** The stores that are set for one listener alone. Reports a problem and returns none if they are unusable. */
     static TlsStores ownStores(Settings settings, String listener) {
         try {
             return TlsStores.of(storeSettings(key -> settings.own(listener, key).orElse(null)));
@@ -174,7 +174,7 @@ public record TlsConfig(
         return set;
     }
 
-    /** The JVM tells JKS and PKCS12 apart by itself. */
+    /** The JVM distinguishes JKS and PKCS12 by itself. */
     private static void nameType(Map<String, String> set, Key<?> location, Key<String> type) {
         String file = set.get(location.name());
         if (file != null
@@ -188,7 +188,7 @@ public record TlsConfig(
         try (InputStream bytes = Files.newInputStream(file)) {
             return new String(bytes.readNBytes(PEM_PREFACE_BYTES), StandardCharsets.ISO_8859_1).contains(PEM_BEGINS);
         } catch (IOException unreadable) {
-            return false; // who reads it whole says why
+            return false; // reading the whole file reports the cause
         }
     }
 }

@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Who makes the tokens that a listener takes for a login (OAUTHBEARER).
+ * The issuer of the tokens that a listener accepts for a login (OAUTHBEARER).
  *
  * @param keys where its public keys are
  * @param name what it calls itself in a token
- * @param audience whom a token may be for; one of them is enough
+ * @param audience the accepted audiences of a token; one of them is enough
  * @param nameClaim which part of a token names the user
  * @param groupsClaim which part names the user's groups
  * @param skewSeconds how much its clock may differ from this node's
- * @param refreshMs how often its keys are fetched anew
+ * @param refreshMs how often its keys are fetched again
  * @param tls {@code ssl.*} settings for requests to it, by Kafka's names; empty for the certificates that the JVM trusts
  */
 public record TokenIssuer(
@@ -72,7 +72,7 @@ public record TokenIssuer(
 
     static final List<Key<?>> KEYS = List.of(KEYS_AT, NAME, AUDIENCE, NAME_CLAIM, GROUPS_CLAIM, SKEW, REFRESH);
 
-    /** Empty, with a problem told, if something is missing. */
+    /** Reports a problem and returns empty if something is missing. */
     static Optional<TokenIssuer> from(Settings settings, ListenerAddress listener) {
         settings.own(listener.name(), HANDLER)
                 .flatMap(name -> name)

@@ -12,8 +12,8 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Kafka's APIs for the gateway, asked of the nodes that can answer: a group's coordinator, a partition's leader, the node whose configuration it
- * is about. What is about several of them is taken apart, and the answers are put together, as Kafka's own admin client does.
+ * Sends the gateway's Kafka requests to the node that can answer: a group's coordinator, a partition's leader, or the node that a
+ * setting belongs to. Like Kafka's admin client, it splits requests for several nodes and merges the responses.
  */
 public final class ClusterApis implements KafkaApis {
 
@@ -45,7 +45,7 @@ public final class ClusterApis implements KafkaApis {
         if (!parts.allNodes()) {
             return Future.all(answers).map(all -> RequestParts.merged(all.list()));
         }
-        // A node that is just going has its share taken over by others: what they tell is better than nothing.
+        // Other nodes take over the share of a stopping node, and their responses are better than none.
         return Future.join(answers).transform(any -> {
             List<ApiMessage> told = answers.stream()
                     .filter(Future::succeeded)

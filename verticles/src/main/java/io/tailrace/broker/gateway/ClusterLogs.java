@@ -77,7 +77,7 @@ public final class ClusterLogs implements LogShards {
             case Read read -> (Future<R>) read(leader, partition, read);
             case ListOffsets list -> (Future<R>) locate(leader, partition, list);
             case Append append -> (Future<R>) write(leader, partition, append);
-            // A reading elsewhere that nobody waits for any more ends by itself; here nothing is found to be released.
+            // An abandoned read on another node ends by itself; there is nothing to release here.
             default -> bus.ask(bus.shardOf(partition), request);
         };
     }
@@ -141,7 +141,7 @@ public final class ClusterLogs implements LogShards {
                         List.of(new LogSlice.OfMemory(bytes.asReadOnlyBuffer(), () -> {})),
                         bytes.remaining(),
                         found.baseOffset(),
-                        found.baseOffset()) // where to read on is told by the batches
+                        found.baseOffset()) // the batches show where to continue
                 : LogRead.Records.empty(found.baseOffset());
         return new Read.Result(
                 found.error(),

@@ -44,7 +44,7 @@ import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * A request, taken apart by the nodes that can answer. What nobody in particular can answer goes to this node, which says so.
+ * A request, split by the nodes that can answer. Parts without such a node go to this node, which returns the error.
  *
  * @param byNode at least one; the requests are new ones but for a single one
  * @param allNodes whether each of them answers for itself, and the others are worth having without it

@@ -12,13 +12,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** The brokers that were started from one installation, and may be stopped by whoever asks. */
+/** The brokers that were started from one installation, and that the current user may stop. */
 public final class RunningBrokers {
 
     /** As long as a broker may take to stop, and a little. */
     private static final long PATIENCE_S = 70;
 
-    /** Java tells no arguments of other processes there. */
+    /** Java cannot read the arguments of other processes there. */
     private static final boolean IS_WINDOWS =
             System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows");
 

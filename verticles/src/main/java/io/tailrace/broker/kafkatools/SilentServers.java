@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.Optional;
 
-/** Whether a tool is about to ask brokers that are not there. It would say so for a minute, in words that help nobody who is new. */
+/** Detects that a tool is about to contact brokers that are not running. The tool would print unhelpful errors for a minute. */
 final class SilentServers {
 
     private static final String OPTION = "--bootstrap-server";
@@ -17,7 +17,7 @@ final class SilentServers {
 
     private SilentServers() {}
 
-    /** What to tell whoever typed these words; nothing if a broker listens, or none is named. */
+    /** The hint for the user; nothing if a broker listens, or none is named. */
     static Optional<String> hint(List<String> words) {
         return named(words)
                 .filter(servers -> !isAnyThere(servers))

@@ -7,7 +7,10 @@ import io.micrometer.core.instrument.Timer;
 import io.tailrace.broker.log.LogMetrics;
 import java.time.Duration;
 
-/** What the log shards do. One for all shards of a node: a series for each would tell how keys are spread, which nobody can change. */
+/**
+ * The metrics of the log shards, summed for the node. A series for each shard would only show how keys are spread, which
+ * operators cannot change.
+ */
 public final class LogMeters implements LogMetrics {
 
     private final Timer syncs;

@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics as Prometheus reads them. What is not counted as it happens (partitions, disks, lag) is asked for when somebody scrapes, and
- * once a second at most; so are the JVM's own, which cost time at the start that a node has better use for.
+ * The metrics in Prometheus' format. Values that are not counted as they happen (partitions, disks, lag) are collected at a
+ * scrape, at most once a second. So are the JVM's own, which would slow the start.
  *
  * <p>Safe from any thread; futures complete on the context that asked.
  */

@@ -18,8 +18,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients write to each topic and read from it on this node. Shards count by partition, and begin anew when one is opened again; a topic's counters only grow. Topics'
- * names are of clients' choosing, so the first {@link #MOST_TOPICS} with traffic have series of their own, until they are deleted.
+ * The traffic of each topic on this node. Shards count by partition and restart at 0 when one is reopened; a topic's counters
+ * only grow. Clients choose topic names, so only the first {@link #MOST_TOPICS} with traffic get their own series, until they are
+ * deleted.
  */
 final class TopicMeters {
 

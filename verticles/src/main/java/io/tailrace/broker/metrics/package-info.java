@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the node counts and tells. Safe from any thread. */
+/** The metrics of a node. Safe from any thread. */
 @NullMarked
 package io.tailrace.broker.metrics;
 

@@ -74,7 +74,7 @@ public final class NodeLoads {
         arrivals.computeIfAbsent(node, first -> new HashMap<>()).put(partition, 0L);
     }
 
-    /** Takes a report; false if the node has to begin anew, because this controller lacks what it reported before. */
+    /** Takes a report. Returns false if the node must send a full one, because this controller lacks its earlier reports. */
     public boolean heard(int node, NodeLoad load, ClusterImage image) {
         if (!load.fromStart() && !nodes.containsKey(node)) {
             asked.add(node);

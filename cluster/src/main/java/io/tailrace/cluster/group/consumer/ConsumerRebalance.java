@@ -250,7 +250,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         }
     }
 
-    /** A sign of life: the member's session starts anew. */
+    /** Restarts the member's session timer. */
     void keepAlive(ConsumerGroup group, ConsumerMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
         turn.setTimer(new ConsumerTimer.Session(group.groupId(), member.memberId()), sessionTimeoutMs(group, member));
     }

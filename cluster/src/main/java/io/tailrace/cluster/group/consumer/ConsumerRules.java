@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     [group.consumer.rebalance.heartbeat.interval.ms, which Kafka does not have]
  * @param assignment the least time between two target assignments of a group [group.consumer.assignment.interval.ms, .min.…, .max.…]
  * @param maxSize members a group may have [group.consumer.max.size]
- * @param regexRefreshMs how often topic patterns are resolved anew though no topic changed [group.consumer.regex.refresh.interval.ms]
+ * @param regexRefreshMs how often topic patterns are resolved again though no topic changed
+ *     [group.consumer.regex.refresh.interval.ms]
  * @param migration which live groups may change their protocol [group.consumer.migration.policy]
  */
 public record ConsumerRules(

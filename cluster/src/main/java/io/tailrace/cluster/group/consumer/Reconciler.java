@@ -48,7 +48,7 @@ final class Reconciler {
      * What a member says of itself.
      *
      * @param owned the partitions that it owns; null if it says nothing, so that it is taken to own what it was given
-     * @param joins whether it begins anew, and cannot be taking over what it was given before
+     * @param joins whether it joins, and so cannot still hold its earlier assignment
      */
     record Report(@Nullable Set<PartitionId> owned, boolean joins) {
 

@@ -57,7 +57,7 @@ public final class TopicCounts {
         return image.get().topic(name).map(topic -> topic.partitions().size()).orElse(0);
     }
 
-    /** A number that changes when one of these topics comes, goes, is made anew or grows; 0 for none. */
+    /** A number that changes when one of these topics is created, deleted, recreated or grows; 0 for none. */
     public long hash(NavigableSet<String> names) {
         long hash = 0;
         for (Map.Entry<Uuid, Integer> topic : counts(names).entrySet()) {

@@ -75,8 +75,8 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
     }
 
     /**
-     * Tells beginnings in a partition apart: the later one has the greater epoch, also if the group was deleted in between, and if both are within one
-     * second.
+     * The epoch for initializing a partition's state. A later one is always greater, even within one second or after the group
+     * was deleted.
      */
     int nextStateEpoch(long nowMs) {
         stateEpoch = (int) Math.max(stateEpoch + 1, nowMs / 1_000 - STATE_EPOCHS_BEGIN);

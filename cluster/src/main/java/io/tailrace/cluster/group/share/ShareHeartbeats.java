@@ -183,7 +183,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         return Objects.requireNonNull(group.member(memberId));
     }
 
-    /** A sign of life: the member's session starts anew. */
+    /** Restarts the member's session timer. */
     void keepAlive(ShareGroup group, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
         turn.setTimer(
                 new ShareKind.Session(group.groupId(), memberId),

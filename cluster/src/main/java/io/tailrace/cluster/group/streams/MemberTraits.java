@@ -39,7 +39,7 @@ public record MemberTraits(
     /** A host and a port. */
     public record Endpoint(String host, int port) {}
 
-    /** These with what a heartbeat says anew; the same object if that is nothing. */
+    /** These traits with the changes of a heartbeat; the same object if there are none. */
     MemberTraits updated(StreamsRequest.Heartbeat beat) {
         Map<String, String> said = beat.tags();
         MemberTraits next = new MemberTraits(

@@ -251,7 +251,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         }
     }
 
-    /** A sign of life: the member's session starts anew. */
+    /** Restarts the member's session timer. */
     void keepAlive(StreamsGroup group, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
         turn.setTimer(new StreamsTimer.Session(group.groupId(), memberId), sessionTimeoutMs(group));
     }

@@ -37,7 +37,7 @@ final class TaskReconciler {
      * What a member says of itself.
      *
      * @param owned the tasks that it has; null if it says nothing, so that it is taken to have what it was given
-     * @param joins whether it begins anew, and has nothing
+     * @param joins whether it joins, and so has no tasks
      */
     record Report(@Nullable Map<TaskId, TaskRole> owned, boolean joins) {
 

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 /**
  * What an application does, as far as the broker has to know: which topics feed which part of it. Never changed once made.
  *
- * @param epoch by which the application tells its topologies apart
+ * @param epoch the application's version number of the topology
  */
 public record Topology(int epoch, List<Subtopology> subtopologies) {
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
-/** Bytes being written, growing as needed. Numbers are little-endian base-128 unless told otherwise. */
+/** A growing buffer for writing. Numbers are little-endian base-128 unless a method says otherwise. */
 public final class ByteWriter {
 
     private byte[] bytes;

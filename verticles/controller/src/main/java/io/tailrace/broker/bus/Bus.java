@@ -186,7 +186,10 @@ public final class Bus {
         return vertx.eventBus().consumer(options, message -> take(address, message.body(), receiver));
     }
 
-    /** Vert.x drops what the receiver of a message throws: nobody would hear of it, and who asked would wait for ever. */
+    /**
+     * Vert.x drops exceptions of a message's receiver. Without this, the error would go unlogged and the caller would wait for
+     * ever.
+     */
     private static <Q> void take(String address, Call<Q> call, Consumer<Call<Q>> receiver) {
         try {
             receiver.accept(call);
@@ -230,7 +233,7 @@ public final class Bus {
         }
     }
 
-    /** The receiver at the end of a route, for those who ask from its own context. */
+    /** The receiver at the end of a route, for callers on its own context. */
     private record Resident(
             ContextInternal context,
             MessageConsumer<Call<LogRequest<?>>> consumer,

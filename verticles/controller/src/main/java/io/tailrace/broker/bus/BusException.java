@@ -15,7 +15,7 @@ public final class BusException extends RuntimeException {
         super(message, null, false, false);
     }
 
-    /** Nobody listens at the address: a shard that is starting or stopping, a node that left. */
+    /** The address has no receiver: a shard is starting or stopping, or a node has left. */
     static BusException unreachable(String address) {
         return new BusException("nobody answers at " + address);
     }

@@ -54,7 +54,7 @@ public final class FetchExchange {
         this(bus, isolation, deadlineMs, maxBytes, partitionCount, null);
     }
 
-    /** @param follower who fetches, if it is a replica; null for a consumer */
+    /** @param follower the replica that fetches; null for a consumer */
     public FetchExchange(
             Bus bus,
             Isolation isolation,
@@ -72,7 +72,7 @@ public final class FetchExchange {
         this.released = new boolean[bus.shardCount()];
     }
 
-    /** Lets replicas that follow answer, too: the reader is a consumer that was told to come here. */
+    /** Lets followers answer too, because the consumer was redirected here. */
     public void acceptAnyReplica() {
         anyReplica = true;
     }
@@ -155,7 +155,7 @@ public final class FetchExchange {
         return settled.future();
     }
 
-    /** After {@link #run}: who waits for bytes to come is answered with what there is. */
+    /** After {@link #run}: ends the long poll, so the fetch returns the available records. */
     public void endWaiting() {
         release();
     }

@@ -10,8 +10,9 @@ import io.vertx.core.internal.PromiseInternal;
 import io.vertx.core.internal.VertxInternal;
 
 /**
- * Vert.x' event bus, towards other nodes. It connects to a node when there is something to say to it for the first time, and the connection belongs to whoever says that. A worker's thread ends with its verticle, and
- * the bus goes on: it would fail to tell that thread of the connection's end. So what workers say is said from an event loop.
+ * Sends messages to other nodes over the Vert.x event bus. The first message to a node opens a connection, which belongs to the
+ * sender's context. A worker's thread ends with its verticle, and the bus would then fail to report the connection's end to it.
+ * So messages of workers are sent from an event loop.
  *
  * <p>Safe from any thread.
  */

@@ -14,8 +14,8 @@ public final class Receivers {
     private Receivers() {}
 
     /**
-     * The receiver, but what it throws is logged, and whoever asked hears of it at once. Vert.x drops it (seen in 5.2.0), and the asker would wait until its time
-     * is over.
+     * Wraps a receiver so that its exceptions are logged and fail the request at once. Vert.x drops them (seen in 5.2.0), and the
+     * sender would wait for its timeout.
      */
     public static <T> Handler<Message<T>> thatAnswer(Handler<Message<T>> receiver) {
         return message -> {

@@ -44,7 +44,7 @@ public final class RecordWire {
 
     private record Shape(List<Part> parts, Constructor<?> constructor) {}
 
-    // To look any of these up anew for each message costs more than all else: heartbeats are such messages.
+    // Cached, because the lookup would cost more than all other work on a small message such as a heartbeat.
 
     private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
 

@@ -31,16 +31,16 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Asks the controller over the event bus: the node that the newest image names, and this one while none is named.
  *
- * <p><b>Retries.</b> While time is left, a request is asked again if nobody listened, if who was asked does not control, or if another node
- * came to control before the answer did: the one asked may be dead, and its answer never come. In the last case the first attempt may have been
- * carried out, as with Kafka's own brokers; a topic that is created then "exists already".
+ * <p><b>Retries.</b> Until the timeout, a request is retried if it had no receiver, reached a node that is not the controller, or
+ * the controller changed before the reply. In the last case the first attempt may have succeeded, as with Kafka's own brokers; a
+ * new topic then "already exists".
  *
  * <p>A reply waits until this node has applied the image that it speaks of. For a controller on this node that is always so; for one elsewhere
  * the log may be a moment behind the reply.
  */
 public final class BusControllerClient implements ControllerClient {
 
-    /** More callers than this are told to come back: each holds a promise and a timer. */
+    /** Further callers get a retriable error, because each holds a promise and a timer. */
     static final int IN_FLIGHT_MAX = 10_000;
 
     /** Between two attempts: an election takes about a second. */
@@ -145,7 +145,7 @@ public final class BusControllerClient implements ControllerClient {
         return answer.future().onComplete(any -> attempts.remove(answer));
     }
 
-    /** Who was asked and controls no more is not waited for. */
+    /** Stops waiting for a node that is no longer the controller. */
     private void abandonAttempts(ClusterImage image) {
         if (image.controllerId() >= 0) {
             attempts.forEach((answer, controller) -> {

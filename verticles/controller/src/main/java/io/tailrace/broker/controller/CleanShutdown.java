@@ -52,7 +52,7 @@ public final class CleanShutdown {
         return noted.subList(1, noted.size());
     }
 
-    /** To be called once a registration has told the controller what {@link #read} found. */
+    /** Call this once a registration has reported the result of {@link #read} to the controller. */
     public static void forget(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         if (Files.deleteIfExists(file)) {

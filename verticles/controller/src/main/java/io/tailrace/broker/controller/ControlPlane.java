@@ -76,8 +76,8 @@ public final class ControlPlane {
      * @param bus where the event bus hears other nodes; empty for a node alone
      * @param heartbeatMs between two heartbeats
      * @param votersMost how many nodes are to vote in the metadata log
-     * @param nodeFailure told once, and why, when the node must stop because its metadata can no longer be relied on, or it was taken out of
-     *     the cluster; on an event loop
+     * @param nodeFailure called once on an event loop, with the reason, when the node must stop: its metadata is no longer
+     *     reliable, or it was removed from the cluster
      */
     public ControlPlane(
             Vertx vertx,
@@ -115,8 +115,8 @@ public final class ControlPlane {
     }
 
     /**
-     * Tells the cluster that this node has started, and goes on to show that it lives. Done when the node may lead: registered, caught up with
-     * the metadata log, and not fenced.
+     * Registers this node and starts its heartbeats. Completes when the node may lead: registered, caught up with the metadata
+     * log, and not fenced.
      *
      * @param endpoints where clients reach it
      * @param previousBrokerEpoch what the node had when it was last stopped cleanly; -1 if it was not
@@ -150,7 +150,7 @@ public final class ControlPlane {
         });
     }
 
-    /** Tells the cluster that clients reach this node elsewhere from now on. Only after {@link #register}. */
+    /** Registers new addresses for clients. Only after {@link #register}. */
     public Future<Long> readdress(List<Endpoint> changed, Optional<String> rack, long timeoutMs) {
         endpoints = List.copyOf(changed);
         return registerAgain(rack, timeoutMs);
@@ -185,7 +185,7 @@ public final class ControlPlane {
     }
 
     /**
-     * Has what this node leads moved to others, and gives up leading the metadata log, as far as there is somebody to take over. Never fails;
+     * Hands this node's partitions and the leadership of the metadata log to other nodes, where they can take over. Never fails;
      * after {@code timeoutMs} the node stops as it is.
      */
     public Future<Void> leave(long timeoutMs) {
@@ -214,9 +214,9 @@ public final class ControlPlane {
     }
 
     /**
-     * Whether the controller has taken a heartbeat of this node that is younger than what it gives a suspected node: only then does nobody else lead
-     * what this node leads, but for what is on its way here. A node alone always is; a controller that is cut off goes on to hear itself, and so has to
-     * hear of other voters as well. From any thread.
+     * Whether the controller has accepted a heartbeat of this node within the session of a suspected node. Only then can no other
+     * node lead this node's partitions, except by changes that are on their way here. Always true for a single node. A controller
+     * that is cut off still gets its own heartbeats, so it needs contact with other voters as well. Safe from any thread.
      */
     public boolean inTouch() {
         ClusterImage image = images.image();
@@ -236,7 +236,7 @@ public final class ControlPlane {
         return heard > voters.size() / 2;
     }
 
-    /** Who keeps the metadata log, as this node sees it. */
+    /** The voters and observers of the metadata log, as this node sees them. */
     public QuorumView quorum() {
         return log.describe();
     }
@@ -300,7 +300,7 @@ public final class ControlPlane {
                 .compose(any -> vertx.undeploy(deploymentId));
     }
 
-    /** Drawn anew by each start of the process. */
+    /** Random for each start of the process. */
     public Uuid incarnationId() {
         return incarnationId;
     }

@@ -13,10 +13,10 @@ sealed interface ControllerCall {
 
     record Ask(ControllerRequest request) implements ControllerCall {}
 
-    /** @param version of the image that holds what the reply tells */
+    /** @param version of the image that includes the reply's changes */
     record Answer(ControllerReply reply, long version) implements ControllerCall {}
 
-    /** Who keeps the metadata log, as the node that is asked sees it. */
+    /** Asks a node for its view of the voters and observers of the metadata log. */
     record AskQuorum() implements ControllerCall {}
 
     record Quorum(QuorumView view) implements ControllerCall {}

@@ -12,7 +12,8 @@ public interface ControllerClient {
     /**
      * Asks the controller.
      *
-     * <p>The reply comes when this node has applied what was changed: who creates a topic here and then reads the {@code MetadataView} finds it.
+     * <p>The reply comes when this node has applied the change. So a caller that creates a topic finds it in the
+     * {@code MetadataView} afterwards.
      *
      * @param timeoutMs how long to wait at most; 1 or more
      * @return the reply that {@link ControllerRequest} names for the request, or {@link ControllerReply.Refused}: with REQUEST_TIMED_OUT when
@@ -20,7 +21,7 @@ public interface ControllerClient {
      */
     Future<ControllerReply> submit(ControllerRequest request, long timeoutMs);
 
-    /** Who keeps the metadata log, as its leader sees it; fails if it cannot be asked in time. */
+    /** The voters and observers of the metadata log, as its leader sees them; fails on a timeout. */
     default Future<QuorumView> describeQuorum(long timeoutMs) {
         return Future.failedFuture("the controller cannot be asked for its quorum");
     }

@@ -63,9 +63,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Hosts the {@link Controller} of this node: brings it requests from the bus and entries from the metadata log, and carries out what it wants.
  *
- * <p>The machine runs on this verticle's event loop; its steps are short (about a microsecond for each thing that changes). Files are the
- * log's business and are touched on its threads. Deployed once on each node. Its deployment is complete when the log is open and its listener
- * told of what it holds; whether a controller has been elected by then is another matter: {@link #controllerKnown}.
+ * <p>The machine runs on this verticle's event loop; its steps take about a microsecond for each change. Only the log's threads
+ * touch files. Each node deploys it once. The deployment completes when the log is open and replayed; {@link #controllerKnown}
+ * completes when a controller is elected.
  */
 public final class ControllerVerticle extends VerticleBase {
 
@@ -73,7 +73,7 @@ public final class ControllerVerticle extends VerticleBase {
 
     private static final DeliveryOptions ANSWER = new DeliveryOptions().setCodecName(ControllerCall.CODEC);
 
-    /** How finely the sessions of nodes are watched, while nobody says that one of them is gone; more finely if they are short. */
+    /** How often the sessions of nodes are checked while no node is suspected; more often if sessions are short. */
     private static final long TICK_MS = 2_000;
 
     private static final long TICKS_IN_SESSION = 3;
@@ -113,7 +113,7 @@ public final class ControllerVerticle extends VerticleBase {
     /**
      * @param bus where the event bus hears other nodes: the controller runs there too, so that a heartbeat wakes one event loop and not two; empty for one of its own
      * @param votersMost how many nodes are to vote in the metadata log
-     * @param nodeFailure told once, and why, when this node must stop; called on this verticle's event loop
+     * @param nodeFailure called once on this verticle's event loop, with the reason, when this node must stop
      */
     public ControllerVerticle(
             Optional<Context> bus,
@@ -248,7 +248,7 @@ public final class ControllerVerticle extends VerticleBase {
         take(new Submitted(id, request, seed(request)));
     }
 
-    /** Drawn only for who uses it: heartbeats come every second, and randomness is dear. */
+    /** Drawn only for requests that need it: heartbeats come every second, and randomness is expensive. */
     private TopicIds.Seed seed(ControllerRequest request) {
         return request instanceof CreateTopics
                 ? new TopicIds.Seed(random.nextLong(), random.nextLong())
@@ -290,7 +290,7 @@ public final class ControllerVerticle extends VerticleBase {
     }
 
     private void append(Append it) {
-        // Success is heard of from the log, which tells the entry to every node: here only failure matters.
+        // The log delivers a committed entry to every node, so only a failure matters here.
         log.append(it.entry()).whenComplete((index, failure) -> {
             if (failure != null) {
                 context().runOnContext(any -> take(new AppendFailed(String.valueOf(failure.getMessage()))));

@@ -10,9 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a node out of those that keep the metadata log, before it is unregistered: a voter that never comes back would count against the
- * majority for ever. In that order, so that an operator who was told that the node is unregistered need not look further; one who was not asks
- * again.
+ * Removes a node from the metadata log's members before it is unregistered. A voter that never returns would count against the
+ * majority for ever. With this order, a successful unregistration leaves nothing to do, and a failed one can be repeated.
  *
  * <p>On the context of the controller.
  */

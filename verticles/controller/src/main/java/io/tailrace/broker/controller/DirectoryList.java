@@ -17,8 +17,8 @@ import java.util.Set;
 /**
  * Which data directories the node had when it last started: their ids, and where they were, in the file {@code node.directories} of each of them.
  *
- * <p>An empty directory is nothing special where a node is new, or gets one more. Where another one is missing, most likely a disk is not mounted: to
- * begin anew there would serve its partitions empty, and hide their records when the disk is back.
+ * <p>An empty directory is normal for a new node or an added directory. If another directory is missing, most likely a disk is
+ * not mounted. Starting there would serve its partitions empty, and hide their records when the disk is back.
  *
  * @param byId where each directory was; empty if that is not known
  */

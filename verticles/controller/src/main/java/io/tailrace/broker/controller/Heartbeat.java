@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * Shows the controller that this node lives, and asks it to be let go when the node stops. One heartbeat is under way at any time; the next
  * follows after the interval.
  *
- * <p>Two answers end that: STALE_BROKER_EPOCH, when another registration took the place of this one (that of an earlier start may have come
- * late), has the node registered anew; BROKER_ID_NOT_REGISTERED, when somebody took the node out of the cluster, stops it.
+ * <p>Two replies end that. STALE_BROKER_EPOCH means that another registration replaced this one, perhaps a late one of an earlier
+ * start; the node registers again. BROKER_ID_NOT_REGISTERED means that the node was removed from the cluster; it stops.
  *
  * <p>Its state belongs to one context; methods are called from any thread.
  */
@@ -35,7 +35,7 @@ final class Heartbeat {
 
     private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
 
-    /** While it waits for something that an answer tells, a node asks this often: that it may lead, or that it may stop. */
+    /** The interval while a node waits for permission to lead or to stop. */
     private static final long WAITING_INTERVAL_MS = 50;
 
     private final Vertx vertx;
@@ -53,7 +53,7 @@ final class Heartbeat {
     /** When the last heartbeat was sent that was taken, by {@link System#nanoTime}; when this began if none was yet. */
     private volatile long takenNanos = System.nanoTime();
 
-    /** Who was shown that this node lives. */
+    /** The controller that got the last heartbeat. */
     private final AtomicInteger controller;
 
     /** Of the timer that looks at this node's load. */
@@ -65,7 +65,7 @@ final class Heartbeat {
     private boolean wantShutdown;
     private boolean fenced = true;
 
-    /** Something is to be told that the heartbeat under way does not tell. */
+    /** There is news that the heartbeat in flight does not carry. */
     private boolean again;
 
     private boolean stopped;
@@ -76,7 +76,7 @@ final class Heartbeat {
      * @param context where it runs: the controller's, so that its own node's heartbeat wakes no second thread
      * @param features the highest level of each feature that this node knows
      * @param registration registers this start of the node again; its broker epoch
-     * @param expelled told once, and why, when this node belongs to the cluster no longer
+     * @param expelled called once, with the reason, when this node no longer belongs to the cluster
      */
     Heartbeat(
             Vertx vertx,
@@ -119,12 +119,12 @@ final class Heartbeat {
         });
     }
 
-    /** A node that leaves waits until all others are known to have heard of it, which their heartbeats tell. */
+    /** A leaving node waits until the heartbeats of all others show that they know of it. */
     private boolean isWaitedFor(ClusterImage image) {
         return image.brokers().values().stream().anyMatch(it -> it.leaving() && !it.fenced() && it.id() != nodeId);
     }
 
-    /** It does not know yet who lives. */
+    /** A new controller does not know yet which nodes are alive. */
     private boolean isNewController(ClusterImage image) {
         return image.controllerId() >= 0 && image.controllerId() != controller.getAndSet(image.controllerId());
     }

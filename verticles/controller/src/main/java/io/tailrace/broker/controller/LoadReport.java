@@ -104,7 +104,7 @@ final class LoadReport {
         return !unsent.isEmpty();
     }
 
-    /** The controller may not have the last report, or another node controls: the next one begins anew. */
+    /** The controller may lack the last report or has changed, so the next report is a full one. */
     void lost() {
         fromStart = true;
         sent.clear();

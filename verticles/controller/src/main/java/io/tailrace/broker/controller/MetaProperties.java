@@ -14,7 +14,8 @@ import java.util.Properties;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Whose a data directory is: the file {@code meta.properties} in it, as Kafka 4 writes it ({@code version=1}).
+ * The file {@code meta.properties}, which names the cluster and node of a data directory, as Kafka 4 writes it
+ * ({@code version=1}).
  *
  * <pre>
  * version=1
@@ -131,7 +132,7 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
         }
     }
 
-    /** Without the file there must be no data: somebody removed the file, or the data was never ours. */
+    /** Without the file there must be no data: either the file was removed, or the data was never ours. */
     private static void refuseStrangers(Path dir) throws IOException {
         try (var children = Files.newDirectoryStream(dir, Files::isDirectory)) {
             for (Path child : children) {

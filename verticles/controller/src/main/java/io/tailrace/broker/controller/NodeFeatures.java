@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The features that this program has, by Kafka's names (KIP-584), and what it tells of them.
+ * The features that this program supports and advertises, by Kafka's names (KIP-584).
  *
  * <p>Clients act on some of them, so a feature is listed when it is there and not before. {@code metadata.version} says up to which of Kafka's
  * releases tools may take this cluster for: 7 is 3.3, 30 is 4.3. {@code group.version} 1 is the consumer group protocol of KIP-848. {@code
@@ -46,7 +46,7 @@ public final class NodeFeatures {
         return all;
     }
 
-    /** What ApiVersions tells. */
+    /** The features for ApiVersions. */
     public static BrokerFeatures advertised(ClusterImage image) {
         SortedMap<String, Range> supported = new TreeMap<>();
         LEVELS.forEach((name, levels) -> supported.put(name, new Range(levels.lowest(), levels.highest())));

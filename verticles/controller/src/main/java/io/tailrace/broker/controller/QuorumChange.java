@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes who keeps the metadata log, and tries again while that is not possible: a leader is not ready at once, and there is one change at a time. Ends
- * when the time is over, whatever the log does.
+ * Changes the members of the metadata log. It retries while the leader is not ready or another change is under way. It ends at
+ * its timeout, whatever the log does.
  *
  * <p>On the context of the controller.
  */

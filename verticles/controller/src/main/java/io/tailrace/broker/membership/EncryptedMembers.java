@@ -24,10 +24,7 @@ import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Has members talk through a tunnel ({@link MemberTlsTunnel}) that lies between the socket and all of Hazelcast's own protocol: what comes from somebody who is no node
- * never reaches it.
- */
+/** Puts a {@link MemberTlsTunnel} between the socket and Hazelcast's own protocol, so that only bytes from nodes reach Hazelcast. */
 final class EncryptedMembers extends DefaultNodeContext {
 
     private static final Logger LOG = LoggerFactory.getLogger(EncryptedMembers.class);

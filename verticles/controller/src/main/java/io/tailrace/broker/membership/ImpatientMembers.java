@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Members of earlier releases miss who says nothing to them for 5 s. They are told every 2 s that this member lives, while there are any; members of this release are told as
- * rarely as {@link HazelcastMembership} says.
+ * Members of earlier releases suspect a member after 5 s of silence, so they get a heartbeat every 2 s. Members of this release
+ * get them at the interval of {@link HazelcastMembership}.
  */
 public final class ImpatientMembers implements MembershipListener, LifecycleListener {
 
@@ -79,7 +79,7 @@ public final class ImpatientMembers implements MembershipListener, LifecycleList
 
     @Override
     public void stateChanged(LifecycleEvent event) {
-        // Members that were there before a merge are not told of as added.
+        // Members that were there before a merge are not reported as added.
         if (event.getState() == LifecycleEvent.LifecycleState.MERGED) {
             look();
         }
@@ -109,7 +109,7 @@ public final class ImpatientMembers implements MembershipListener, LifecycleList
             try {
                 tell.invoke(node.getClusterService().getClusterHeartbeatManager(), member);
             } catch (IllegalAccessException | InvocationTargetException e) {
-                LOG.warn("{} is not told that this member lives", member, e);
+                LOG.warn("could not send a heartbeat to member {}", member, e);
             }
         }
     }

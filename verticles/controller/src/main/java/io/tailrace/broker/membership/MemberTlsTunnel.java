@@ -59,7 +59,7 @@ final class MemberTlsTunnel {
         return line;
     }
 
-    /** One that somebody else has made. */
+    /** The tunnel for an incoming connection. */
     static MemberTlsTunnel accepted(NodeTls tls) {
         return new MemberTlsTunnel(tls, Speech.UNKNOWN);
     }
@@ -72,7 +72,7 @@ final class MemberTlsTunnel {
                 .flip();
     }
 
-    /** Whether somebody speaks plain and waits to be let in. */
+    /** Whether a peer without TLS waits to be admitted. */
     synchronized boolean isHeld() {
         return speech == Speech.HELD;
     }

@@ -6,9 +6,9 @@ import java.util.List;
 /**
  * How a node takes part in the membership.
  *
- * @param clusterName only who knows the cluster's secret can make it
+ * @param clusterName derived from the cluster's secret
  * @param host of the address that is bound; a name is looked up once
- * @param publicHost what other members are told to dial
+ * @param publicHost the host that other members dial
  * @param members {@code host:port} of all members that are known beforehand, this one among them or not
  */
 public record MembershipConfig(

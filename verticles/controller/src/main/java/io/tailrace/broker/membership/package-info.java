@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Who is there, as far as one node can see. A hint: the metadata log alone decides. */
+/** The live nodes, as far as one node can see. This is a hint: only the metadata log decides. */
 @NullMarked
 package io.tailrace.broker.membership;
 

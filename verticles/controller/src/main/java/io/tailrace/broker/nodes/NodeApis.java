@@ -20,7 +20,7 @@ public final class NodeApis {
     /** Longer than any of these APIs waits. */
     private static final long PATIENCE_MS = 40_000;
 
-    /** The nodes of the cluster, when they ask one another on nobody's behalf. */
+    /** The principal of requests that nodes send to each other on their own behalf. */
     public static final KafkaPrincipal NODE = new KafkaPrincipal("Node", "tailrace");
 
     private final int nodeId;
@@ -44,7 +44,7 @@ public final class NodeApis {
     }
 
     /**
-     * Asks a node on behalf of somebody.
+     * Asks a node on behalf of a user.
      *
      * @param host the address that the request came from; empty if it came from none
      * @param clientId as Kafka's clients name themselves; empty for none

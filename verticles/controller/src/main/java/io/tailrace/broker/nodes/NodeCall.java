@@ -29,7 +29,7 @@ public sealed interface NodeCall {
     /**
      * The answer to {@link ReadAt}; as {@link Read.Result}.
      *
-     * @param records whole batches; nobody writes to them
+     * @param records whole batches; read-only
      * @param baseOffset of the first batch
      */
     record Found(

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers the gateways of other nodes. On a worker thread of its own: records are copied out of files.
  *
- * <p>What is read is bounded by who asks; no read brings more than {@link #MAX_BYTES}, or one batch.
+ * <p>The caller limits the size of a read; no read returns more than {@link #MAX_BYTES}, or one batch.
  */
 public final class NodeCallVerticle extends VerticleBase {
 
@@ -186,7 +186,7 @@ public final class NodeCallVerticle extends VerticleBase {
     private Future<Described> describe() {
         return Future.all(bus.askAll(new DescribePartitions())).map(all -> {
             List<DescribePartitions.Reply> shards = all.list();
-            // Every shard tells of all directories.
+            // Every shard reports all directories.
             Set<String> paths = new LinkedHashSet<>();
             return new Described(
                     shards.stream()

@@ -39,7 +39,7 @@ public final class NodeCalls {
         vertx.eventBus().registerCodec(new RecordCodec<>(NodeCall.class, CODEC));
     }
 
-    /** Fails if there was no answer in time, or nobody to give one, also if the node ends meanwhile: what was asked for may have been done then. */
+    /** Fails on a timeout, if there is no receiver, or if the node ends meanwhile. The request may still have been carried out. */
     public Future<NodeCall> ask(int nodeId, NodeCall call, long timeoutMs) {
         if (inFlight.incrementAndGet() > MAX_IN_FLIGHT) {
             inFlight.decrementAndGet();

@@ -45,12 +45,12 @@ public final class ClusterFormation {
     private static final long HELLO_TIMEOUT_MS = 2_000;
     private static final long JOIN_TIMEOUT_MS = 20_000;
 
-    /** Once this node is in: to notice that it is no more, or that somebody moved. */
+    /** The interval after this node has joined, to notice that it was removed or that a node has moved. */
     private static final long GREETING_MS = 5_000;
 
     private static final long REPORTED_WAIT_MS = 10_000;
 
-    /** While all answered the last time and somebody leads, one greeting in so many is sent. */
+    /** While all nodes answered last time and there is a leader, only one greeting in this many is sent. */
     private static final int GREETINGS_SPARED = 12;
 
     /** Lets a node into the metadata log, if this node leads it. */
@@ -91,7 +91,7 @@ public final class ClusterFormation {
     private volatile long waitedMs;
 
     /**
-     * @param addresses of all nodes that this one was told of; its own may be among them, and a name may stand for many
+     * @param addresses the configured addresses of all nodes; its own may be among them, and a name may stand for many
      * @param nodes how many there are when a cluster begins; 0 for as many as there are addresses in the list
      */
     public ClusterFormation(Vertx vertx, PeerVerticle peers, NodeSeat self, List<PeerAddress> addresses, int nodes) {
@@ -109,7 +109,7 @@ public final class ClusterFormation {
         peers.serve(PeerVerticle.JOIN, this::asked);
     }
 
-    /** @param told of each node that greets this one, or answers its greeting; on an event loop */
+    /** @param told called on an event loop for each node that greets this one or answers its greeting */
     public void onGreeting(Consumer<NodeSeat> told) {
         greeting = told;
     }
@@ -182,7 +182,7 @@ public final class ClusterFormation {
         vertx.timer(candidate ? 1 : ROUND_MS, TimeUnit.MILLISECONDS).onSuccess(any -> round(candidate, identified));
     }
 
-    /** Never fails: who does not answer is not in the list. */
+    /** Never fails: a node that does not answer is left out of the list. */
     private Future<List<Told>> greetAll(boolean candidate) {
         JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate);
         return names.others(self.address()).compose(others -> {
@@ -273,7 +273,7 @@ public final class ClusterFormation {
     }
 
     /**
-     * Takes part: tells who asks which cluster this is, lets others in, and asks to be let in until this node is.
+     * Starts taking part: answers greetings with the cluster id, admits other nodes, and asks to be admitted until this node is.
      *
      * @param directoryId of the directory that has this node's metadata log
      */
@@ -328,7 +328,7 @@ public final class ClusterFormation {
         vertx.timer(delayMs, TimeUnit.MILLISECONDS).onSuccess(later -> participate(directoryId));
     }
 
-    /** Nobody leads a log that is not open, or broken. */
+    /** A log that is not open, or broken, has no leader. */
     private QuorumView view() {
         Supplier<QuorumView> view = quorum;
         try {

@@ -7,21 +7,22 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides who begins a new cluster: the one thing that cannot be left to the Raft log, which does not exist yet. Pure.
+ * Decides which node starts a new cluster. The Raft log cannot decide that, as it does not exist yet. Pure.
  *
- * <p>A node without data asks all the addresses that it was given. If one belongs to a cluster, the node joins that. If none does, and more than
- * half of the addresses answer (itself among them) that they are without data too, the one with the lowest node id asks for their consent, and
- * begins the cluster when more than half have given it. A node gives its consent to one node at a time, and takes it back after {@link
- * #CONSENT_MS}, long after who asked has given up; so two nodes that see different halves of the network cannot both begin.
+ * <p>A node without data asks all configured addresses. If one belongs to a cluster, the node joins that. Otherwise more than
+ * half of the addresses, including its own, must answer that they have no data. The one with the lowest node id then asks for
+ * their consent, and starts the cluster when more than half consent. A node consents to one node at a time, for
+ * {@link #CONSENT_MS}, which is long after the candidate has given up. So two nodes that see different halves of the network
+ * cannot both start a cluster.
  *
- * <p>A node that lost its disk therefore never begins a second cluster while any half of its fellows is there to tell of the first.
+ * <p>So a node that lost its disk never starts a second cluster while half of the others are there to report the first.
  */
 final class FormationVote {
 
     /** How long a consent binds. */
     static final long CONSENT_MS = 30_000;
 
-    /** How long who asked may use what it was given. */
+    /** How long a candidate may use the consent that it got. */
     static final long USE_MS = 10_000;
 
     /**
@@ -70,7 +71,7 @@ final class FormationVote {
      * Draws the conclusion.
      *
      * @param addresses how many nodes were asked, this one among them
-     * @param told the answers of all others that answered
+     * @param told the answers of all other nodes that answered
      * @param askedForConsent whether this round asked for it
      * @param roundMs how long the round took
      */
@@ -91,8 +92,7 @@ final class FormationVote {
         }
         if (told.stream().anyMatch(it -> it.nodeId() < nodeId)) {
             if (consentedTo == nodeId) {
-                consentedTo =
-                        -1; // nobody else could use it, and this node will not: the other need not wait for its end
+                consentedTo = -1; // only this node could use it, and will not: the other need not wait
             }
             return new Verdict.Wait("another node begins the cluster");
         }

@@ -55,7 +55,7 @@ final class InboundHandshake {
 
     /**
      * @param requests takes each frame that comes after the proof
-     * @param onLeft told that the connection of one who had proved itself has ended
+     * @param onLeft called when an authenticated connection has ended
      */
     static void greet(
             Vertx vertx, PeerSecret secret, NodeTls tls, NetSocket socket, Consumer<Buffer> requests, Runnable onLeft) {

@@ -8,7 +8,7 @@ import java.util.Optional;
  * Where a node is, and how its event bus is reached: what it says of itself when it greets.
  *
  * @param address of its cluster port, for others to dial
- * @param busId drawn by each start; empty for a node of a release that tells it to Hazelcast alone
+ * @param busId random for each start; empty for a node of a release that passes it only to Hazelcast
  * @param encrypts whether its event bus does
  */
 public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean encrypts) {
@@ -27,7 +27,7 @@ public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean en
                 .put(ENCRYPTS, encrypts);
     }
 
-    /** Empty if the message does not say who sent it. */
+    /** Empty if the message does not name its sender. */
     static Optional<NodeSeat> of(JsonObject message) {
         Integer node = message.getInteger(NODE);
         String address = message.getString(ADDRESS, "");

@@ -45,7 +45,7 @@ final class PeerFrames implements Handler<Buffer> {
         this(taker, () -> PeerVerticle.close(socket));
     }
 
-    /** @param onNonsense told of a frame that is longer than allowed; has to close the socket */
+    /** @param onNonsense called for a frame that is longer than allowed; must close the socket */
     PeerFrames(Consumer<Buffer> taker, Runnable onNonsense) {
         this.taker = taker;
         this.onNonsense = onNonsense;

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The addresses that a node was told of, looked up anew each time: a name may stand for many nodes (the headless service of a StatefulSet), and for
- * more tomorrow than today. A name that stands for one address stays a name.
+ * The configured addresses of other nodes, resolved again at each use. A name may stand for a changing set of nodes, such as the
+ * headless service of a StatefulSet. A name with one address stays a name.
  */
 final class PeerNames {
 
@@ -43,7 +43,7 @@ final class PeerNames {
         return all.size();
     }
 
-    /** All that there are now, without {@code self}. Never fails: a name that nobody knows stays in the list, and nobody answers there. */
+    /** All current addresses, without {@code self}. Never fails: an unknown name stays in the list and is unreachable. */
     Future<Set<PeerAddress>> others(PeerAddress self) {
         return vertx.executeBlocking(this::addresses, false)
                 .otherwise(failure -> new LinkedHashSet<>(listed))

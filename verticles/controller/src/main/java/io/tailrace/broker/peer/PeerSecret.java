@@ -11,10 +11,10 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * What the nodes of a cluster know and nobody else does. Two nodes prove to each other that they know it, without saying it: each answers the
+ * The shared secret of a cluster's nodes. Two nodes prove to each other that they know it, without sending it. Each answers the
  * other's random number with an HMAC-SHA256 over both numbers and its own role (RFC 2104).
  *
- * <p>Proves who is at the other end when a connection is made. What follows is encrypted by {@link io.tailrace.broker.trust.NodeTls}.
+ * <p>It authenticates the peer when a connection is made. {@link io.tailrace.broker.trust.NodeTls} encrypts what follows.
  */
 public final class PeerSecret {
 
@@ -40,8 +40,8 @@ public final class PeerSecret {
     }
 
     /**
-     * A random number that tells who knows the secret, and nobody else, that this side speaks TLS. Whoever changes it on the way changes what both
-     * sides prove themselves with, so nobody can have two nodes speak plain that need not.
+     * A random number that shows only to holders of the secret that this side supports TLS. Changing it on the way breaks both
+     * proofs, so an attacker cannot downgrade two nodes to plain text.
      */
     byte[] nonceOfTls() {
         byte[] nonce = nonce();
@@ -73,7 +73,7 @@ public final class PeerSecret {
         return MessageDigest.isEqual(expected, told);
     }
 
-    /** A name that only who knows the secret can make; for what takes no more than a name. */
+    /** A name derived from the secret, for components that accept only a name. */
     public String derivedName(String purpose) {
         return HexFormat.of().formatHex(hmac("tailrace name " + purpose, new byte[0], new byte[0]));
     }

@@ -95,8 +95,8 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Answers requests of one kind; the handler is called on an event loop and must not block. What its future fails with is told to the asker
-     * as a text.
+     * Answers requests of one kind; the handler is called on an event loop and must not block. If its future fails, the sender
+     * gets the message as text.
      */
     public void serve(int kind, Function<Buffer, Future<Buffer>> handler) {
         served.put(kind, handler);
@@ -112,10 +112,10 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Tells of each connection that has ended: perhaps so has the other node. On an event loop.
+     * Reports each connection that has ended, since its node may have ended too. On an event loop.
      *
-     * @param left told where one led that this node had made for its requests
-     * @param callerLeft told that one has ended that another node had made
+     * @param left receives the address of an outgoing connection that has ended
+     * @param callerLeft called when an incoming connection has ended
      */
     public void onEnds(Consumer<PeerAddress> left, Runnable callerLeft) {
         onLeft = left;
@@ -123,8 +123,8 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Whether a node's process has ended: its machine says that nobody listens at this port of the node nor at that of its bus. A wall may forbid one of
-     * them; a process that ends may still seem to listen for a moment, so it is asked a few times.
+     * Whether a node's process has ended: its machine refuses connections to both this port and its bus port. A firewall may
+     * block one of them. An ending process may still accept connections for a moment, so each port is tried a few times.
      *
      * @return false as well if there is no word from the machine in time; never fails
      */
@@ -136,7 +136,7 @@ public final class PeerVerticle extends VerticleBase {
         return gone.future();
     }
 
-    /** By a socket without anything in it: whoever listens has nothing to say, and a node that hangs need not say it. */
+    /** Only connects and sends nothing, so even a node that hangs counts as listening. */
     private static boolean isRefused(String host, int port) {
         for (int tries = 0; tries < REFUSAL_TRIES; tries++) {
             try (Socket socket = new Socket()) {
@@ -170,11 +170,11 @@ public final class PeerVerticle extends VerticleBase {
         try {
             tls.renew(certificates);
         } catch (IllegalStateException unusable) {
-            LOG.warn("this node goes on with the certificate that it shows to others: {}", unusable.getMessage());
+            LOG.warn("this node keeps its current certificate for other nodes: {}", unusable.getMessage());
         }
     }
 
-    /** From now on nobody gets a connection of this kind. */
+    /** From now on, connections of this kind are refused. */
     public void endStreams(int kind) {
         streams.remove(kind);
     }
@@ -183,7 +183,7 @@ public final class PeerVerticle extends VerticleBase {
      * Makes a connection of its own to another node, for what that one serves with {@link #serveStreams}.
      *
      * @param reads where the connection is to read to, from its first byte on
-     * @return the connection, on the event loop of the caller, who speaks first; fails if it cannot be had in time
+     * @return the connection, on the event loop of the caller, which sends first; fails on a timeout
      */
     public Future<NetSocket> open(PeerAddress to, int kind, RecvByteBufAllocator reads, long timeoutMs) {
         NetClient dialler = client;
@@ -397,7 +397,7 @@ public final class PeerVerticle extends VerticleBase {
             }
             Waiting asked = waiting.remove(frame.getLong(0));
             if (asked == null) {
-                return; // too late: nobody waits any more
+                return; // too late: the caller has timed out
             }
             Promise<Buffer> answer = asked.answer();
             Buffer bytes = frame.getBuffer(9, frame.length());

@@ -26,7 +26,7 @@ public final class QuorumTransport implements PeerTransport {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumTransport.class);
 
-    /** Far more than there are voters: only requests that nobody waits for any longer, behind a disk that hangs, can use them up. */
+    /** Far more than there are voters. Only abandoned requests behind a hanging disk can use them up. */
     static final int THREADS_MAX = 32;
 
     /** A thread that had nothing to do for so long ends, but for one. */
@@ -34,7 +34,7 @@ public final class QuorumTransport implements PeerTransport {
 
     private static final long TIMEOUT_MS = 3_000;
 
-    /** Of what a leader sends to every node all the time: who says nothing to it for so long is suspected to hang. */
+    /** The timeout of a leader's regular messages; a node that does not answer within it is suspected to hang. */
     private static final long APPEND_TIMEOUT_MS = 2_500;
 
     private static final long SNAPSHOT_TIMEOUT_MS = 15_000;
@@ -62,10 +62,7 @@ public final class QuorumTransport implements PeerTransport {
         this.threads = threads();
     }
 
-    /**
-     * Threads that take over from hand to hand: who became idle last gets the next request. A quiet log's few heartbeats a second so stay on one
-     * thread, instead of going round threads that are each cold.
-     */
+    /** The thread that became idle last gets the next request. So the few heartbeats of a quiet log stay on one warm thread. */
     private static ExecutorService threads() {
         return new ThreadPoolExecutor(
                 1,
@@ -76,12 +73,12 @@ public final class QuorumTransport implements PeerTransport {
                 Thread.ofPlatform().name("tailrace-quorum-", 0).daemon().factory());
     }
 
-    /** @param told the id of each node whose process has ended, as its machine says; again and again while it is so, on any thread */
+    /** @param told receives the id of each node that its machine reports as ended; repeatedly while that lasts, on any thread */
     public void onEnded(IntConsumer told) {
         ended = told;
     }
 
-    /** @param told the id of each node that took what a leader sends and did not answer in time, each time; on a thread of Raft's */
+    /** @param told receives the id of a node each time that it misses the timeout of a leader's message; on a thread of Raft's */
     public void onSilent(IntConsumer told) {
         silent = told;
     }

@@ -62,8 +62,7 @@ final class StreamDial {
         ContextInternal context = (ContextInternal) vertx.getOrCreateContext();
         Promise<NetSocket> made = context.promise();
         StreamDial dial = new StreamDial(secret, tls, to, kind, reads, made);
-        // On the event loop: the other side speaks first, and its greeting would be lost if it came before somebody
-        // listens.
+        // On the event loop: the other side sends first, and its greeting would be lost before a handler is set.
         context.runOnContext(any ->
                 client.connect(to.port(), to.host()).onSuccess(dial::connected).onFailure(dial::fail));
         long timer =

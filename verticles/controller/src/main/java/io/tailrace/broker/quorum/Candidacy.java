@@ -18,11 +18,11 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has this node stand for election before Ratis' time for it. All voters notice at the same time that there is reason to, and would take each other's votes: so they
- * ask one another how far their logs go, and stand one after the other, the longest log first, which nobody refuses. To Ratis it is as if a leader had asked
- * this node to take over.
+ * Starts an election before Ratis' own timeout. All voters notice the need at the same time and would split the vote. So they
+ * compare the lengths of their logs and stand one after the other, the longest log first, which all voters accept. To Ratis it
+ * looks as if a leader had asked this node to take over.
  *
- * <p>Safety does not depend on it: whoever has not all that was committed is not elected.
+ * <p>Safety does not depend on it: a voter that lacks committed entries is not elected.
  */
 record Candidacy(RaftServer server, Voters voters) {
 
@@ -39,7 +39,7 @@ record Candidacy(RaftServer server, Voters voters) {
      * What the others say.
      *
      * @param votes how many would vote for this node now
-     * @param ahead how many are to stand before it: those with a longer log, and of those with an equal one who comes first by name
+     * @param ahead how many voters stand before it: those with a longer log, or an equal log and an earlier name
      */
     record Prospect(int votes, int ahead) {
 
@@ -50,7 +50,7 @@ record Candidacy(RaftServer server, Voters voters) {
         }
     }
 
-    /** Asks the others, which changes nothing. Who says nothing within {@code patienceMs} is not waited for. */
+    /** Asks the other voters, which changes nothing. It waits at most {@code patienceMs} for each. */
     Prospect ask(RaftServer.Division division, List<RaftPeerId> others, long patienceMs) {
         TermIndex own = lastEntry(division);
         List<CompletableFuture<Prospect>> answers = new ArrayList<>();
@@ -62,7 +62,7 @@ record Candidacy(RaftServer server, Voters voters) {
         return answers.stream().map(CompletableFuture::join).reduce(Prospect.NONE, Prospect::and);
     }
 
-    /** Leaves those who are ahead their time. */
+    /** Waits while the voters ahead of this one stand for election. */
     static void awaitTurn(Prospect prospect) throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(prospect.ahead() * TURN_MS);
     }

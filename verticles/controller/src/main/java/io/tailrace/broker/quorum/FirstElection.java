@@ -15,23 +15,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the voters elect a leader as soon as more than half of them are there, where all were started anew. By itself a voter waits for word of a leader first, and then,
- * if it was the first to come and found nobody, once more and longer.
+ * After a restart of all voters, elects a leader as soon as more than half are up. By itself a voter first waits for a leader,
+ * and the first one to start waits once more and longer.
  *
- * <p>Each asks the others when it has opened its log: the one that makes the majority gets its answers. Who is asked by a voter for the first time looks as well, as its log
- * may be the longer one. Nobody stands where there is a leader, as those who hear one say that they would not vote.
+ * <p>Each voter asks the others when it has opened its log, so the one that completes the majority gets enough answers. A voter
+ * that another asks for the first time checks too, as its log may be longer. No voter stands while there is a leader, because its
+ * followers answer that they would not vote.
  */
 final class FirstElection {
 
     private static final Logger LOG = LoggerFactory.getLogger(FirstElection.class);
 
-    /** Voters that have just started may take their time. Who is not there says so at once. */
+    /** Voters that have just started may be slow. An absent one refuses the connection at once. */
     private static final long PATIENCE_MS = 1_000;
 
     private final RaftServer server;
     private final Candidacy candidacy;
 
-    /** Who has asked since there was a leader. */
+    /** The voters that have asked since the last leader. */
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
     /** Reasons to look since the last look began. */
@@ -57,7 +58,7 @@ final class FirstElection {
     }
 
     private void lookSoon() {
-        if (unseen.getAndIncrement() == 0) { // else who looks now will look again
+        if (unseen.getAndIncrement() == 0) { // else the running check repeats itself
             Thread.startVirtualThread(() -> {
                 int seen;
                 do {
@@ -93,16 +94,16 @@ final class FirstElection {
                 voters.stream().filter(it -> !it.equals(server.getId())).toList(),
                 PATIENCE_MS);
         if (1 + prospect.votes() <= voters.size() / 2) {
-            return; // who is missing will ask
+            return; // a missing voter will ask when it starts
         }
         Candidacy.awaitTurn(prospect);
         if (isLeaderless(division, term)) {
-            LOG.info("{}: nobody leads the metadata log yet; stands for election", server.getId());
+            LOG.info("{}: the metadata log has no leader yet; starting an election", server.getId());
             candidacy.stand(division, server.getId());
         }
     }
 
-    /** Nor has anybody stood for election since that term. */
+    /** Also requires that no voter has stood for election since that term. */
     private static boolean isLeaderless(RaftServer.Division division, long term) {
         DivisionInfo info = division.getInfo();
         return info.isFollower() && info.getLeaderId() == null && info.getCurrentTerm() == term;

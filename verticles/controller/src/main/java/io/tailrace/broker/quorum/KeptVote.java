@@ -17,13 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The term that this node is in and whom it voted for, in a file of our own beside Ratis' {@code raft-meta}, written before a vote leaves the node.
+ * This node's term and vote, in a file of our own beside Ratis' {@code raft-meta}. It is written before a vote leaves the node.
  *
  * <p>Ratis (3.3.0) does not do so reliably. On a full disk it puts an empty file in the place of its own, and does not start again. And it renames without
  * syncing the folder: a power cut brings back the file before, and the node could vote a second time.
  *
- * <p>Only votes have to be kept. That a node followed a term without a vote in it need not be: the leader of that term has a majority of votes without it,
- * and who has less of the log than this node does not get its vote whatever the term.
+ * <p>Only votes must be kept, not terms without a vote. The leader of such a term has a majority without this node, and a
+ * candidate with a shorter log never gets this node's vote.
  *
  * <p>Safe from any thread; blocks.
  */
@@ -113,7 +113,7 @@ final class KeptVote {
     /**
      * The vote is on disk for good when this returns.
      *
-     * @throws IOException if it is not; then nobody may be told of it
+     * @throws IOException if it is not; the vote must not be sent then
      */
     synchronized void keep(long term, String votedFor) throws IOException {
         Vote found = keep();
@@ -128,7 +128,7 @@ final class KeptVote {
             try {
                 keep();
             } catch (IOException full) {
-                LOG.info("the term {} of the metadata log is not kept: {}", term, full.toString());
+                LOG.info("the term {} of the metadata log could not be saved: {}", term, full.toString());
             }
         }
     }

@@ -23,7 +23,7 @@ final class LostLeader {
 
     private static final Logger LOG = LoggerFactory.getLogger(LostLeader.class);
 
-    /** Who does not say in this time how far its log goes is not waited for. */
+    /** The timeout for other voters to report the length of their logs. */
     private static final long ASK_MS = 200;
 
     private final RaftServer server;
@@ -44,7 +44,7 @@ final class LostLeader {
     /** To be called when a connection of some node's has ended. Any thread that may wait. */
     void look() {
         if (unseen.getAndIncrement() > 0) {
-            return; // who looks now will look again
+            return; // the running check repeats itself
         }
         int seen;
         do {
@@ -56,7 +56,7 @@ final class LostLeader {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (IOException | RuntimeException e) {
-                LOG.warn("{}: does not stand for election before its time", server.getId(), e);
+                LOG.warn("{}: could not start an early election", server.getId(), e);
             }
         } while (unseen.addAndGet(-seen) > 0);
     }

@@ -15,8 +15,8 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Ratis' own metrics, which nobody reads: what matters of the metadata log is among the node's. The registry that comes with Ratis shows
- * itself to JMX, and the platform's JMX server is a quarter of a second of CPU to start.
+ * Turns off Ratis' own metrics; the node's metrics cover the metadata log. Ratis' default registry uses JMX, and starting the
+ * platform's JMX server costs a quarter of a second of CPU.
  *
  * <p>Found by {@link java.util.ServiceLoader}. Safe from any thread, as it holds nothing.
  */

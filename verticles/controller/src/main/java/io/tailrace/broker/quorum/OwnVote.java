@@ -76,7 +76,7 @@ final class OwnVote {
             return;
         }
         boolean votes = votes(conf);
-        // Who is neither was taken out of the log, and is told so by an election.
+        // A node that is neither was removed from the log, and learns that from an election.
         boolean standing = votes || !observes(conf) && stands;
         if (standing != stands) {
             tell(group, standing);

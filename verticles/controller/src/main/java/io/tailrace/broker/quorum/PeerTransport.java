@@ -31,8 +31,8 @@ public interface PeerTransport extends AutoCloseable {
     byte[] call(int nodeId, String address, Kind kind, byte[] request) throws IOException;
 
     /**
-     * Whether another node's process has ended: its machine says that nobody listens there. Silence is not enough. Waits for an answer, on a thread
-     * that may wait.
+     * Whether another node's process has ended: its machine refuses connections. Silence is not enough. Blocks, so call it on a
+     * thread that may wait.
      *
      * @param nodeId as for {@link #call}
      * @param address as for {@link #call}
@@ -48,11 +48,11 @@ public interface PeerTransport extends AutoCloseable {
         /** Answers a request. */
         byte[] receive(Kind kind, byte[] request) throws IOException;
 
-        /** A connection that some node had made to this one has ended: perhaps that node has, too. Who does not care does nothing. */
+        /** An incoming connection has ended, so its node may have ended too. The default does nothing. */
         default void lostConnection() {}
     }
 
-    /** For a node alone: binds nothing, reaches nobody. */
+    /** For a single node: it binds no port and reaches no other node. */
     static PeerTransport none() {
         return new PeerTransport() {
             @Override

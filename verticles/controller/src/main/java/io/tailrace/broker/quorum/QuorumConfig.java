@@ -10,8 +10,8 @@ import java.util.List;
  * @param dir the log's own folder; made if missing
  * @param clusterId a log of another cluster in the folder is refused
  * @param self this node
- * @param voters who was there when the log was begun: this node alone, or nobody for a node that waits to be admitted by the others; once the
- *     log exists, it knows better itself
+ * @param voters the voters of a new log: this node alone, or none if it waits to be admitted. Once the log exists, it has its own
+ *     list
  * @param snapshotBytes a snapshot is taken after so many bytes of entries
  * @param silenceMs how long a voter waits at least for word of the leader before it stands for election. A leader speaks twice in this time
  */
@@ -19,7 +19,7 @@ public record QuorumConfig(
         Path dir, String clusterId, Voter self, List<Voter> voters, long snapshotBytes, int silenceMs) {
 
     /**
-     * Only hung leaders and lost machines are noticed by their silence: one whose process ends is missed at once ({@link LostLeader}).
+     * Only hung leaders and lost machines are noticed by their silence; an ended process is noticed at once ({@link LostLeader}).
      * As Kafka's {@code controller.quorum.fetch.timeout.ms}.
      */
     static final int SILENCE_MS = 2_000;
@@ -42,7 +42,7 @@ public record QuorumConfig(
     }
 
     /**
-     * One who votes.
+     * One voter.
      *
      * @param directoryId of the data directory. A node that lost its disk comes back with another one and so as another voter: to vote twice in
      *     one term with one name is what Raft cannot bear

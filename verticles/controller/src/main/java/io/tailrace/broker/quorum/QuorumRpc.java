@@ -140,7 +140,7 @@ final class QuorumRpc implements RaftServerRpc {
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         if (!request.getPreVote()) {
-            keep(request); // who asks for votes has given its own
+            keep(request); // a candidate has voted for itself
         }
         return RequestVoteReplyProto.parseFrom(
                 call(request.getServerRequest(), Kind.REQUEST_VOTE, request.toByteString()));
@@ -148,7 +148,7 @@ final class QuorumRpc implements RaftServerRpc {
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
-        kept.isIn(request.getLeaderTerm()); // who was alone has asked nobody for a vote
+        kept.isIn(request.getLeaderTerm()); // a single voter has requested no votes
         return AppendEntriesReplyProto.parseFrom(
                 call(request.getServerRequest(), Kind.APPEND_ENTRIES, request.toByteString()));
     }

@@ -8,8 +8,8 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
 
 /**
- * Tells Ratis to use a {@link PeerTransport} instead of one of its own, which would open a port on every interface and load a second network
- * stack. Made by Ratis, by its class name; public for that reason alone.
+ * Makes Ratis use a {@link PeerTransport} instead of its own, which would open a port on every interface and load a second
+ * network stack. It is public only because Ratis creates it by class name.
  */
 public final class QuorumRpcType implements RpcType {
 

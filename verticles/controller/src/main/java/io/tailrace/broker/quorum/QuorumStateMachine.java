@@ -47,7 +47,7 @@ final class QuorumStateMachine extends BaseStateMachine {
         this.onApplied = onApplied;
     }
 
-    /** What Ratis tells from here on is of no interest. */
+    /** Ignores all further notifications from Ratis. */
     void closing() {
         closing = true;
     }

@@ -96,7 +96,7 @@ public final class RatisMetadataLog implements MetadataLog {
     /** When this node, as the leader, let an observer in for the last time. */
     private volatile long observerLetInAtTerm = -1;
 
-    /** Before its files are read, Ratis cannot tell of itself. */
+    /** Ratis cannot describe its state before it has read its files. */
     private volatile boolean open;
 
     /** The last one begun; guarded by this. */
@@ -181,9 +181,9 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * Asks Ratis (3.3.0) for something. Its calls wait for the lock of its server, which it holds while it writes, while it stops leading, and while it
-     * completes what it was asked for. So nobody else's thread may call, and what follows from an answer must not be done where the answer was given: it
-     * would wait for itself.
+     * Calls Ratis (3.3.0). Its calls wait for the lock of its server, which it holds while it writes, steps down or completes a
+     * request. So calls must not run on another component's thread. Follow-up work must not run on the thread that delivered the
+     * answer, or it would deadlock.
      */
     private CompletableFuture<RaftClientReply> ask(Call call) {
         try {
@@ -252,7 +252,7 @@ public final class RatisMetadataLog implements MetadataLog {
                 .map(it -> RaftPeerId.valueOf(new QuorumConfig.Voter(it.nodeId(), it.directoryId(), "").peerId()));
     }
 
-    /** @param to who is to lead; null for nobody in particular: this node stops leading, and the others notice */
+    /** @param to the next leader; null for any: this node steps down, and the others notice */
     private CompletionStage<Void> transfer(RaftServer running, @Nullable RaftPeerId to, long timeoutMs) {
         return ask(() -> running.transferLeadershipAsync(new TransferLeadershipRequest(
                         client, running.getId(), groupId, nextCall.getAndIncrement(), to, timeoutMs)))
@@ -366,8 +366,8 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * Done when the node that was given a vote has it in its log, or is not heard of: to Ratis who was started as an observer is one, and gives no vote,
-     * until then; if this leader died before, the others might be too few.
+     * Completes when the new voter has its promotion in its log, or does not respond. Until then Ratis treats it as an observer
+     * that casts no vote; if this leader died before, the other voters might be too few.
      */
     private CompletionStage<Void> known(int nodeId, int triesLeft) {
         RaftServer running = server;
@@ -436,8 +436,8 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * Somebody did not catch up who was to be let in. Ratis (3.3.0) counts every observer that this leader let in as one that is still to catch up:
-     * a dead one is why nobody else gets in, and now it sends to none of them any more. Another leader does.
+     * A joining voter did not catch up in time. Ratis (3.3.0) waits for every observer that this leader admitted, so a dead one
+     * blocks all others. After the failure it sends to none of them any more; another leader does.
      */
     private CompletionStage<Void> notCaughtUp(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -36,7 +36,7 @@ final class RatisSettings {
     /** What keeps voters from standing at the same time. */
     private static final int SPAN_MS = 500;
 
-    /** Who is to be let in and says nothing for so long keeps nobody else waiting. */
+    /** A joining node that is silent for this long no longer blocks others. */
     private static final int STAGING_MS = 3_000;
 
     private RatisSettings() {}
@@ -56,9 +56,8 @@ final class RatisSettings {
         RaftServerConfigKeys.setStagingTimeout(it, ms(STAGING_MS));
         // How long an appender rests when a voter cannot be reached.
         RaftServerConfigKeys.Rpc.setSleepTime(it, ms(100));
-        // Who is alone has nobody to wait for. Where several have started together, FirstElection has mostly brought
-        // about a leader by then. Where somebody leads, an early candidate does no harm: it asks first whether it would
-        // be elected.
+        // A single voter need not wait. If several start together, FirstElection has usually elected a leader by then.
+        // If there is a leader, an early candidate does no harm: it first asks whether it would be elected.
         int firstMs = config.voters().size() == 1 ? 10 : config.silenceMs() / 4;
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(it, ms(firstMs));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(it, ms(2 * firstMs));

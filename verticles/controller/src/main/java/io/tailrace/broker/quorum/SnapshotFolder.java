@@ -26,7 +26,7 @@ final class SnapshotFolder extends SimpleStateMachineStorage {
         return isEmpty ? null : super.getLatestSnapshot();
     }
 
-    /** Reads the folder in any case; if that fails, who asks next reads it again. */
+    /** Always reads the folder; if that fails, the next call reads it again. */
     @Override
     public @Nullable SingleFileSnapshotInfo loadLatestSnapshot() {
         isEmpty = false;

@@ -4,8 +4,9 @@ package io.tailrace.broker.time;
 import io.vertx.core.Vertx;
 
 /**
- * Lets what a node does again and again fall on the same moments. An idle event loop is then woken once for all of it, and it is the waking that costs: what a thread needs has left the caches
- * meanwhile. The moments are the clock's: nodes whose clocks agree have the same ones, and their heartbeats wake the controller once for them all. Any thread.
+ * Aligns a node's periodic tasks to the same moments, so an idle event loop wakes once for all of them. Waking is the expensive
+ * part, because the thread's data has left the caches. The moments follow the clock, so the heartbeats of nodes with equal clocks
+ * also wake the controller only once. Safe from any thread.
  */
 public final class Metronome {
 

@@ -89,7 +89,7 @@ final class BusTlsHandler extends ByteToMessageDecoder {
         }));
     }
 
-    /** Has been told of who was refused, or it does not matter; Vert.x would say it again. */
+    /** Drops failures that are already logged or do not matter; Vert.x would log them again. */
     private static final class Failures extends ChannelInboundHandlerAdapter {
         @Override
         public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {

@@ -43,7 +43,7 @@ public final class BusTransport implements Transport, io.vertx.core.spi.transpor
 
     /**
      * @param port of this node's bus
-     * @param encrypted tells by its address whether what is dialled is the bus of a node that encrypts
+     * @param encrypted decides by its address whether a connection goes to the bus of a node that encrypts
      */
     public BusTransport(NodeTls tls, OlderNodes older, int port, Predicate<InetSocketAddress> encrypted) {
         Transport best = Transport.nativeTransport();

@@ -14,7 +14,8 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Proves that the owner of a public key knows the cluster's secret: an HMAC-SHA256 over the key.
  *
- * <p>A server shows its certificate to whoever connects, so the HMAC's own key is derived slowly (PBKDF2): nobody finds a weak secret by trying words.
+ * <p>A server shows its certificate to every peer. So the HMAC's key is derived slowly (PBKDF2), which resists guessing a weak
+ * secret.
  */
 final class KeyProof {
 

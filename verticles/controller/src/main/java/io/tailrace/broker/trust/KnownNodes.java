@@ -11,8 +11,8 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Believes those who prove that they know the cluster's secret, and whose certificates the operator vouches for. TLS itself has them prove that the certificate's key is
- * theirs.
+ * Trusts peers that prove that they know the cluster's secret, and certificates that the operator trusts. TLS itself proves that
+ * the peer owns the certificate's key.
  */
 final class KnownNodes extends X509ExtendedTrustManager {
 

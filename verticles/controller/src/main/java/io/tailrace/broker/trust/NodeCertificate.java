@@ -16,8 +16,8 @@ import java.security.spec.ECGenParameterSpec;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * A key of this process alone, and a certificate for it whose holder is named by a {@link KeyProof}. Made at each start, never stored. Who checks it looks
- * at the proof and at nothing else, so it has no authority above it and does not expire.
+ * A key of this process alone, and a certificate that names its holder by a {@link KeyProof}. Made at each start, never stored.
+ * Peers check only the proof, so the certificate has no authority and does not expire.
  */
 record NodeCertificate(PrivateKey key, X509Certificate certificate) {
 
@@ -61,7 +61,7 @@ record NodeCertificate(PrivateKey key, X509Certificate certificate) {
         }
     }
 
-    /** Whether who has this certificate's key knows the secret. */
+    /** Whether the owner of this certificate's key knows the secret. */
     static boolean isProved(X509Certificate shown, KeyProof proof) {
         String name = shown.getSubjectX500Principal().getName();
         return name.startsWith(NAME_BEGINS) && proof.isOf(shown.getPublicKey(), name.substring(NAME_BEGINS.length()));

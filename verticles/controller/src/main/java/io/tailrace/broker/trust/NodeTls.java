@@ -38,7 +38,7 @@ public final class NodeTls {
         REQUIRED
     }
 
-    /** For so long somebody may take to prove that it is a node. Who says nothing has no business here. */
+    /** How long a peer may take to prove that it is a node. */
     public static final long PATIENCE_MS = 10_000;
 
     static final Set<String> PROTOCOLS = Set.of("TLSv1.3");
@@ -49,7 +49,7 @@ public final class NodeTls {
     private final @Nullable Identity identity;
     private final @Nullable SSLContext engines;
 
-    /** What handshakes ask; what they are told may change. */
+    /** The keys and trust that handshakes use; their content may change. */
     private record Identity(KeyProof proof, RenewableKeys keys, KnownNodes trusted) {}
 
     private NodeTls(Mode mode, ClientSSLOptions client, ServerSSLOptions server, @Nullable Identity identity) {

@@ -21,10 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out which nodes cannot encrypt, by asking at their membership ports: a node answers {@link #QUESTION} with the same three bytes, one of a release
- * that cannot encrypt with others. So a node need not remember who could do what, and a node of an earlier release is let in again at any time.
+ * Finds out which nodes cannot encrypt, by asking at their membership ports. A current node answers {@link #QUESTION} with the
+ * same three bytes, a release without encryption with others. So nothing needs to be stored, and a node of an earlier release can
+ * return at any time.
  *
- * <p>Who speaks plain is heard only while there is such a node: the question goes to the nodes that this one knows, not to who wants to be heard.
+ * <p>Plain connections are accepted only while there is such a node. The question goes to the known nodes, not to the peer that
+ * connects.
  *
  * <p>Any thread.
  */
@@ -51,7 +53,7 @@ public final class OlderNodes {
         this.listed = List.copyOf(listed);
     }
 
-    /** Tells of a node that is a member, wherever it was listed. */
+    /** Registers a node that is a member, wherever it was listed. */
     public void member(int nodeId, InetSocketAddress membershipPort) {
         members.put(nodeId, membershipPort);
     }
@@ -76,7 +78,7 @@ public final class OlderNodes {
     /**
      * Asks whether any of the nodes that this one knows cannot encrypt, now or a moment ago. Does not block.
      *
-     * @param told on any thread
+     * @param told called on any thread
      */
     public void isOneThere(Consumer<Boolean> told) {
         CompletableFuture<Void> unused = ask().exceptionally(failure -> {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How nodes know each other and encrypt what they say: TLS 1.3 with certificates that only who knows the cluster's secret can make. Start reading at
+ * Authentication and encryption between nodes: TLS 1.3 with certificates derived from the cluster's secret. Start reading at
  * {@link io.tailrace.broker.trust.NodeTls}.
  */
 @NullMarked

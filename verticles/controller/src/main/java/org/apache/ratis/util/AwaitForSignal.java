@@ -8,9 +8,10 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Stands in the place of Ratis' class of this name, and loses no signal.
  *
- * <p>With theirs, a signal that comes between a thread's look at its work and its wait with a limit is lost. So the thread that applies entries looks ten times
- * a second, for ever; there is no setting. Here a signal counts until somebody has waited for it, and that thread looks once in ten seconds. This module
- * comes before Ratis on every class path; were it behind it, an idle node would only be busier.
+ * <p>Ratis' own class loses a signal that arrives between a thread's check for work and its timed wait. So the thread that
+ * applies entries polls ten times a second, with no setting against it. Here a signal stays until a thread has waited for it, and
+ * that thread polls once in ten seconds. This module comes before Ratis on every class path; otherwise an idle node would only be
+ * busier.
  */
 public class AwaitForSignal {
 
@@ -65,7 +66,7 @@ public class AwaitForSignal {
         }
     }
 
-    /** Wakes who waits, or the next one who does. */
+    /** Wakes the waiting thread, or the next one that waits. */
     public void signal() {
         lock.lock();
         try {

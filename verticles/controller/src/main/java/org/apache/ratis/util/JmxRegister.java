@@ -6,9 +6,9 @@ import java.util.function.Supplier;
 /**
  * Stands in the place of Ratis' class of this name, and registers nothing.
  *
- * <p>Ratis shows each server to JMX and can be told not to by no setting. The first use of the platform's JMX server costs a start more CPU
- * than all of Ratis does: it also parses the configurations of the flight recorder. This module comes before Ratis on every class path; were it
- * behind it, a start would only be slower.
+ * <p>Ratis registers each server with JMX, and no setting turns that off. The first use of the platform's JMX server costs a
+ * start more CPU than all of Ratis does: it also parses the configurations of the flight recorder. This module comes before Ratis
+ * on every class path; otherwise a start would only be slower.
  */
 public class JmxRegister {
 

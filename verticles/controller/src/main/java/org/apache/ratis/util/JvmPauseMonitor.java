@@ -7,9 +7,9 @@ import org.apache.ratis.util.function.CheckedConsumer;
 /**
  * Stands in the place of Ratis' class of this name, and monitors nothing.
  *
- * <p>Ratis wakes up three times a second and asks all garbage collectors what they did, to tell a leader that was held for long to step down; there is no
- * setting against it. Such a leader hears of its successor from the first voter that it speaks to, and until then nothing that it writes is
- * committed. This module comes before Ratis on every class path; were it behind it, an idle node would only be busier.
+ * <p>Ratis polls all garbage collectors three times a second, to make a leader step down after a long pause; no setting turns
+ * that off. Such a leader learns of its successor from the first voter that it contacts, and commits nothing until then. This
+ * module comes before Ratis on every class path; otherwise an idle node would only be busier.
  */
 public final class JvmPauseMonitor {
 
@@ -41,7 +41,7 @@ public final class JvmPauseMonitor {
             return this;
         }
 
-        /** Who is never told. */
+        /** The handler is never called. */
         public Builder setHandler(CheckedConsumer<TimeDuration, IOException> handler) {
             return this;
         }

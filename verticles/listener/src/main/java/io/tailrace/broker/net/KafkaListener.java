@@ -62,8 +62,7 @@ public final class KafkaListener {
     /** Encrypts connections that come from now on in this way; for a listener that encrypts. One socket serves all loops. */
     public void renew(ServerTls tls) {
         loops.stream().findFirst().ifPresent(loop -> loop.renew(tls)
-                .onFailure(failure ->
-                        LOG.error("listener={} goes on with the certificates that it has", config.name(), failure)));
+                .onFailure(failure -> LOG.error("listener={} keeps its current certificates", config.name(), failure)));
     }
 
     /**

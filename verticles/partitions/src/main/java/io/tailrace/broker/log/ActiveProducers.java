@@ -5,7 +5,7 @@ import io.tailrace.cluster.bus.DescribeProducers;
 import io.tailrace.log.PartitionLog;
 import java.util.List;
 
-/** The producers a log remembers, as the bus tells them. */
+/** Converts the producers of a log to their form on the bus. */
 final class ActiveProducers {
 
     private ActiveProducers() {}

@@ -42,7 +42,7 @@ final class Cleanables {
             OptionalDouble ratio = partition.log().dirtyRatio(partition.leader().highWatermark(), nowMs);
             return ratio.orElse(-1);
         } catch (StorageException offline) {
-            return -1; // whoever reads or writes it is told
+            return -1; // the next read or write reports it
         }
     }
 

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * small steps, and gives the segments that come of it to the shard that owns the log, one by one. The shards go on with appends and reads
  * meanwhile; nothing of theirs is touched from here.
  *
- * <p>A log that cannot be compacted is left alone until the node starts anew: one that is damaged would be read in vain over and over.
+ * <p>A log that cannot be compacted is skipped until the node restarts, so a damaged one is not read over and over.
  */
 public final class CleanerVerticle extends VerticleBase {
 

@@ -26,7 +26,7 @@ final class DeadlineWheel {
     /** In no slot. */
     private static final int OUT = -1;
 
-    /** In no slot, and about to be told so. */
+    /** In no slot, and about to expire. */
     private static final int EXPIRING = -2;
 
     private final @Nullable Deadline[] slots = new Deadline[SLOTS];

@@ -128,7 +128,7 @@ final class Deletions {
         return progress(partition, target);
     }
 
-    /** REQUEST_TIMED_OUT while there is something to wait for, which is what a request is told whose time is over. */
+    /** REQUEST_TIMED_OUT while the deletion is incomplete; a request gets that result at its timeout. */
     private static DeleteRecords.Result progress(HostedPartition partition, long target) {
         Errors error = Lookups.check(partition, -1);
         if (error != Errors.NONE) {
@@ -150,7 +150,7 @@ final class Deletions {
         }
     }
 
-    /** The shard stops: nobody is to wait for it. */
+    /** Answers all waiting requests, because the shard stops. */
     void close() {
         answer(any -> true);
     }

@@ -75,7 +75,7 @@ final class DirectoryMoves {
             if (!moves().want(key.topicPartition(), Path.of(part.directory()))) {
                 return Errors.LOG_DIR_NOT_FOUND;
             }
-            // A log that nobody has written to yet is made where it is wanted.
+            // A log that does not exist yet is created in the requested directory.
             return partitions.findOrCreate(key, nowMs) == null ? Errors.REPLICA_NOT_AVAILABLE : Errors.NONE;
         } catch (InvalidPathException noPath) {
             return Errors.LOG_DIR_NOT_FOUND;

@@ -40,7 +40,7 @@ final class FailureReports {
         this.nodeId = nodeId;
     }
 
-    /** Looks, and tells if there is something to tell. */
+    /** Checks for failed replicas, and reports them if there are any. */
     void look(HostedPartitions partitions) {
         long nowMs = System.currentTimeMillis();
         long brokerEpoch = partitions.brokerEpoch();

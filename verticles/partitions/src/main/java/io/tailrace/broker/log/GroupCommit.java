@@ -45,14 +45,14 @@ final class GroupCommit {
     private final WorkerExecutor syncThread;
     private final WorkerExecutor journalThread;
 
-    /** Who is told that a log is offline. */
+    /** Is notified when a log goes offline. */
     @FunctionalInterface
     interface LogLoss {
         /** @param wasLast whether no log of the shard is left */
         void tell(boolean wasLast);
     }
 
-    /** What a shard's commits need that is not of the shard: threads to sync on, figures to tell, and somebody to tell of losses. */
+    /** The services outside the shard: threads for syncing, metrics, and the listener for offline logs. */
     record Surroundings(Vertx vertx, LogMetrics meters, SyncHelpers helpers, LogLoss onLogLost) {}
 
     /** What was written since the sync that is out now began. */
@@ -61,7 +61,7 @@ final class GroupCommit {
     private boolean syncing;
     private boolean tidying;
 
-    /** What syncs have taken lately, the newer weighing more. Written by who syncs; one does at a time, and the hand-over orders them. */
+    /** A moving average of the sync time. Only the syncing thread writes it; the hand-over orders successive syncs. */
     private long usualNanos;
 
     /** When the last sync ended, by {@link System#nanoTime}. */

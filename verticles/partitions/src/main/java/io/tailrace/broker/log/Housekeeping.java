@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a shard does when nobody asks: recovery after a crash, retention, forgetting of producers, deletion of files, checkpoints. Each piece of work is small, and the next one waits behind
- * the requests that came meanwhile: housekeeping yields to appends. Files are deleted by another thread.
+ * The background work of a shard: crash recovery, retention, expiry of producers, deletion of files, checkpoints. Each step is
+ * small and queues behind new requests, so appends go first. Another thread deletes the files.
  */
 final class Housekeeping {
 
@@ -75,7 +75,7 @@ final class Housekeeping {
                                 return true;
                             },
                             false)
-                    .onFailure(failure -> LOG.warn("a deleted file is left to the next start", failure))
+                    .onFailure(failure -> LOG.warn("could not remove a deleted file; the next start will", failure))
                     .onComplete(done -> remove(System.currentTimeMillis()));
         }
     }
@@ -127,7 +127,7 @@ final class Housekeeping {
         boolean mayBeOld = log.mayHaveOldSegments(nowMs);
         boolean mayBeDirty = !log.isInMemory() && log.mayBeDirty(nowMs);
         if (!log.isInMemory()) {
-            partitions.closeUnused(key, nowMs); // somebody may have waited at it when its log left the memory
+            partitions.closeUnused(key, nowMs); // a read may have been waiting there when its log was unloaded
         }
         HostedPartition partition = mayBeOld || mayBeDirty ? partitions.find(key, nowMs) : null;
         if (partition == null || !partition.log().isOnline()) {

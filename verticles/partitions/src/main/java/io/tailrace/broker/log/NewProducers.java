@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps out batches of idempotent producers that have overtaken the first one.
  *
- * <p>A log takes any sequence from a producer it knows nothing of. That is right for a producer that goes on after its topic was deleted and made again, or
- * after it was forgotten, and wrong for one whose first batch was refused or is still on its way. Here it is told which it is:
+ * <p>A log accepts any sequence from an unknown producer. That is right after its topic was recreated or the producer expired. It
+ * is wrong if the producer's first batch was rejected or is still in flight. This class detects the second case:
  *
  * <ul>
  *   <li>a batch before this one was refused by this node a moment ago ({@link RefusedBatches}): it will come again;

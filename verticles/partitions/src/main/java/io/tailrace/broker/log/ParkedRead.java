@@ -25,7 +25,7 @@ final class ParkedRead extends DeadlineWheel.Deadline {
 
     /**
      * @param partitions null for those that were never written
-     * @param session in which a follower reads; null for anybody else
+     * @param session in which a follower reads; null for other readers
      */
     ParkedRead(
             ParkedReads host,

@@ -29,7 +29,7 @@ final class ParkedReads {
     private final PartitionReader reader;
     private final boolean followersServe;
 
-    /** What a follower told in its session, and is to be answered now. */
+    /** A position that a follower sent in its session, to be answered now. */
     record Kept(HostedPartition partition, Read.Part part) {}
 
     /** Reads that share a gate with other shards and may be released from there. */
@@ -55,11 +55,11 @@ final class ParkedReads {
         return sessions.fetched(follower.nodeId(), follower.brokerEpoch(), fetch);
     }
 
-    /** A follower has to hear of a partition whose position was kept: with the read of its session that waits, or the next one. */
+    /** A partition with a kept position has news for a follower. It goes out with the session's waiting read, or the next one. */
     void onNews(HostedPartition partition, LeaderEffect.Answer<?> answer) {
         FollowerSession<Kept> session = sessions.of(answer.followerId());
         if (session == null || session != answer.session()) {
-            return; // it tells all positions in its new session
+            return; // it sends all positions in its new session
         }
         FetchPosition position = answer.position();
         session.add(new Kept(
@@ -135,8 +135,7 @@ final class ParkedReads {
             Read request = parked.request();
             boolean sees =
                     switch (request.isolation()) {
-                        case LOG_END ->
-                            followersServe; // else it was told when the bytes were written, and that is enough
+                        case LOG_END -> followersServe; // else the response at the time of the write was enough
                         case READ_UNCOMMITTED -> true;
                         case READ_COMMITTED -> stableMoved;
                     };

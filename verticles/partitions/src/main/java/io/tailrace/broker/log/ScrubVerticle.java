@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the closed segments of a node, one log after the other, on a thread of its own and no faster than it may. Rot that nobody reads would else stay
- * unknown until the replica comes to lead, or is the last.
+ * Reads the closed segments of a node, one log after the other, on its own thread and at a limited rate. Otherwise corruption in
+ * unread records would stay unknown until the replica leads, or is the last one.
  *
- * <p>A log that is damaged at two looks is told to the shard that owns it ({@link FoundCorrupt}), which has the controller rely on others, if there are any,
- * and then copies it anew. Nothing is repaired or deleted from here.
+ * <p>A log that is damaged in two checks is reported to its shard ({@link FoundCorrupt}). The shard asks the controller to use
+ * other replicas, if there are any, and then copies the log again. This class repairs and deletes nothing.
  */
 public final class ScrubVerticle extends VerticleBase {
 
@@ -126,7 +126,7 @@ public final class ScrubVerticle extends VerticleBase {
             scrub = begun;
             work(begun, found, known);
         } catch (StorageException unreadable) {
-            LOG.warn("{}: cannot be looked at", found.directory(), unreadable);
+            LOG.warn("{}: could not be checked for corruption", found.directory(), unreadable);
             context.runOnContext(on -> next());
         }
     }

@@ -19,8 +19,10 @@ import org.apache.kafka.common.Uuid;
  * @param inTouch whether the controller has heard of this node just now, so that it knows what it leads
  * @param layers what topics inherit from this node, as an image has it
  * @param meters where it counts
- * @param onLogLost told, from a shard's thread, when a log went offline: what this node confirmed may be missing from its disks
- * @param onBroken told why, from a shard's thread, when the node must stop: no log directory is left, or the shard met a bug
+ * @param onLogLost called from a shard's thread when a log went offline: acknowledged records may be missing from this node's
+ *     disks
+ * @param onBroken called from a shard's thread, with the reason, when the node must stop: no log directory is left, or the shard
+ *     met a bug
  */
 public record ShardPorts(
         Bus bus,

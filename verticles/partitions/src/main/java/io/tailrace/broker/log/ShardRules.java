@@ -13,7 +13,7 @@ import io.tailrace.log.producer.ProducerLimits;
  * @param retentionCheckMs how often old segments are looked for
  * @param producerIdExpirationMs a partition forgets a producer that is silent for so long
  * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that was not caught up for so long is out of sync
- * @param followersServe whether consumers read from followers (KIP-392), who then hear at once of what is committed
+ * @param followersServe whether consumers read from followers (KIP-392), which then get each new high watermark at once
  */
 public record ShardRules(
         int nodeId,

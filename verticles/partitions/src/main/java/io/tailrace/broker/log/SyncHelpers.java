@@ -38,7 +38,7 @@ final class SyncHelpers implements SyncTicket.Spread {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** The first piece is done by the caller, who waits for the others. */
+    /** The calling thread runs the first piece, and then waits for the others. */
     @Override
     public void run(List<Runnable> pieces) {
         CountDownLatch left = new CountDownLatch(pieces.size());

@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Looks for the letters of one partition among the newest {@value #BACK} of its dead letter topic. On the context of its verticle. */
 final class DeadLetterSearch {
 
-    /** Others may have written since the leader stopped whose letters these are. */
+    /** Other producers may have written since the former leader wrote these letters. */
     private static final int BACK = 100_000;
 
     private static final int READ_BYTES = 1 << 20;
@@ -34,7 +34,7 @@ final class DeadLetterSearch {
         this.records = records;
     }
 
-    /** The offsets, in the source, of the records whose letters are there. */
+    /** The source offsets of the records that already have a letter. */
     Future<Set<String>> find() {
         return offset(EARLIEST).compose(first -> offset(LATEST)
                 .compose(end -> read(Math.max(first, end - BACK), end))

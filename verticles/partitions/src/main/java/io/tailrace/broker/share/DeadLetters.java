@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings the records that a group has given up to its dead letter topic, each once.
  *
- * <p>That a record is given up is written before its letter, and that the letter is there after it. So nobody gets a record whose letter is written, and a
- * leader that takes over looks for the letters of the former one before it writes any. A batch that may have been written is repeated as it was, by an
- * idempotent producer. What cannot be written is tried again for as long as it takes.
+ * <p>The order is: save that a record is given up, write its letter, save that the letter is written. So a record with a letter
+ * is never delivered again, and a new leader searches for the former one's letters before it writes any. An idempotent producer
+ * repeats a batch with an unknown outcome unchanged. Failed writes are retried without a time limit.
  *
  * <p>On the context of its verticle.
  */
@@ -70,7 +70,7 @@ final class DeadLetters {
     private int most = MOST;
     private int failures;
 
-    /** @param onChange told when something is to be written about the partition */
+    /** @param onChange called when the partition's state must be saved */
     DeadLetters(
             ShareSurroundings around, ShareKey key, PartitionKey partition, SharePartition share, Runnable onChange) {
         this.around = around;
@@ -111,7 +111,7 @@ final class DeadLetters {
         }
     }
 
-    /** Somebody else goes on. */
+    /** Stops; another leader continues. */
     void end() {
         ended = true;
     }
@@ -160,7 +160,7 @@ final class DeadLetters {
         });
     }
 
-    /** Sets those aside whose letters a former leader has written. */
+    /** Skips the records for which a former leader has written a letter. */
     private Future<Void> withoutThoseThere(TopicImage to, List<GivenUp> due) {
         return new DeadLetterSearch(around, topic.partition(to), records())
                 .find()
@@ -276,7 +276,7 @@ final class DeadLetters {
         }
     }
 
-    /** One by one, and without its value what is too large by itself: its headers tell where that is. */
+    /** Writes the letters one by one. One that is too large goes without its value; its headers name the source. */
     private Future<Void> smaller(Batch open) {
         if (open.letters.size() > 1) {
             most = 1;

@@ -54,7 +54,7 @@ final class EnoughBytes {
         return Future.join(reads).transform(all -> Future.succeededFuture(all.failed() || !isNothingThere));
     }
 
-    /** Nobody waits any more. */
+    /** The fetch no longer waits. */
     void end() {
         shards.forEach(shard -> {
             // A shard that is gone holds nothing.

@@ -30,10 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link SharePartition} of one group and one partition that this node leads: reads the log for it, has its changes written, tells it the time.
+ * Runs the {@link SharePartition} of one group and one partition that this node leads. It reads the log, saves changes and
+ * supplies the time.
  *
- * <p>One read and one write at a time. On the context of its verticle; once it has {@linkplain #failure failed} it is done with, and whoever comes next
- * makes another.
+ * <p>One read and one write at a time, on the context of its verticle. Once it has {@linkplain #failure failed} it stays
+ * unusable, and the next request creates a new one.
  */
 final class LedShare {
 
@@ -42,7 +43,7 @@ final class LedShare {
     /** Most bytes of one read. */
     private static final int READ_BYTES = 1 << 20;
 
-    /** How long the log is watched for records to come; then only if somebody waits still. */
+    /** How long the log is watched for new records; after that only while a fetch waits. */
     private static final long WATCH_MS = 30_000;
 
     private static final long AGAIN_MS = 100;
@@ -68,7 +69,7 @@ final class LedShare {
     private long expiryTimer = -1;
     private long expiryAtMs = Long.MAX_VALUE;
 
-    /** @param onFailure told once */
+    /** @param onFailure called once */
     LedShare(
             ShareSurroundings around,
             ShareKey key,
@@ -100,7 +101,7 @@ final class LedShare {
         return leaderEpoch;
     }
 
-    /** Why nobody gets anything here any more; NONE as long as somebody may. */
+    /** Why no more records are delivered here; NONE while it works. */
     Errors failure() {
         return failure;
     }
@@ -127,7 +128,7 @@ final class LedShare {
         });
     }
 
-    /** Where a group begins is decided once, and written before anybody reads: the next leader does not decide anew. */
+    /** A group's start is decided once and saved before any member reads, so the next leader does not decide again. */
     private void begin(int stateEpoch) {
         around.beginning(partition, key.groupId(), leaderEpoch).onComplete(found -> {
             if (failure != Errors.NONE) {
@@ -185,7 +186,7 @@ final class LedShare {
         }
     }
 
-    // Who waits.
+    // Registers a waiting fetch.
 
     void await(ShareFetcher fetcher) {
         waiting.add(fetcher);
@@ -202,7 +203,7 @@ final class LedShare {
 
     // Handing out.
 
-    /** Where to look for more records; empty while nobody could have them. */
+    /** Where to look for more records; empty while none could be delivered. */
     Optional<Read.Part> ahead(int maxBytes) {
         SharePartition share = state;
         return share == null || failure != Errors.NONE || share.nextOffset() == Long.MAX_VALUE
@@ -210,7 +211,7 @@ final class LedShare {
                 : Optional.of(new Read.Part(partition, share.nextOffset(), maxBytes, leaderEpoch, -1));
     }
 
-    /** Whether it is worth to ask for records now. Who gets a no is woken when that changes. */
+    /** Whether it is worth asking for records now. After a no, the waiting fetch is woken when that changes. */
     boolean mayHandOut() {
         SharePartition share = state;
         return share != null && !reading && share.room(1, limits()) > 0 && share.nextOffset() < seenTo;
@@ -333,7 +334,7 @@ final class LedShare {
             }
             case OFFSET_OUT_OF_RANGE -> {
                 if (share.nextOffset() <= from) {
-                    // The log has lost its end, and is to grow anew.
+                    // The log was truncated and will grow again.
                     seenTo = from;
                     again(this::lookAgain);
                 }
@@ -378,11 +379,11 @@ final class LedShare {
 
     // What members say.
 
-    /** @param answer told when it is durable, or why it is not */
+    /** @param answer called when it is durable, or with the error */
     void acknowledge(String member, List<Acknowledgement> said, Consumer<Errors> answer) {
         SharePartition share = state;
         if (failure != Errors.NONE || share == null) {
-            // Nobody has got anything here yet.
+            // No member has acquired anything here yet.
             answer.accept(failure == Errors.NONE ? Errors.INVALID_RECORD_STATE : failure);
             return;
         }
@@ -416,7 +417,7 @@ final class LedShare {
 
     private void wakeIfWorthIt() {
         if (!waiting.isEmpty() && mayHandOut()) {
-            // Not within this call: whoever asked goes on first.
+            // Not within this call, so that the caller continues first.
             around.context().runOnContext(later -> wakeWaiting());
         }
     }

@@ -67,7 +67,7 @@ final class ShareFetcher {
         return fetch.memberId();
     }
 
-    /** Whether nobody is there any more to take records. */
+    /** Whether the fetch has ended and takes no more records. */
     boolean isEnded() {
         return ended;
     }
@@ -132,7 +132,7 @@ final class ShareFetcher {
         }
     }
 
-    /** Who asked for much gets what there is. */
+    /** At the deadline the fetch returns the records that are available. */
     private void onDeadline() {
         timerId = -1;
         if (isEnough) {

@@ -42,7 +42,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
 
     private static final long LEAVE_AGAIN_MS = 1_000;
 
-    /** Locks that are listed; more are for nobody to read. */
+    /** The most locks in one list; a longer one would be unreadable. */
     private static final int MOST_TOLD = 1_000;
 
     private final int shard;
@@ -221,7 +221,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
         replies.flush();
     }
 
-    /** Answers everybody who waits. */
+    /** Answers all waiting requests. */
     @Override
     public Future<?> stop() {
         Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();

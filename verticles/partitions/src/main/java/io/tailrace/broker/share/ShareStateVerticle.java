@@ -35,7 +35,7 @@ public final class ShareStateVerticle extends VerticleBase {
     private final int nodeId;
     private final Replies replies = new Replies();
 
-    /** Topics that went while the coordinator of a partition could not be told. */
+    /** Topics that were deleted while the coordinator of a partition was not active. */
     private final Map<Integer, Set<Uuid>> topicsToDrop = new HashMap<>();
 
     private @Nullable MessageConsumer<Call<ShareStateCall>> consumer;
@@ -74,7 +74,7 @@ public final class ShareStateVerticle extends VerticleBase {
                         error -> replies.reply(call, ShareStateAnswer.refused(error))));
     }
 
-    /** What groups have done in a topic that is no more is of no use to anybody. */
+    /** Drops the state of groups in deleted topics. */
     private void dropDeletedTopics(ClusterImage image) {
         topicsToDrop.keySet().removeIf(partition -> !host.hosts(partition));
         Set<Uuid> deleted = image.topicsDeletedSince(seen).keySet();
@@ -98,7 +98,7 @@ public final class ShareStateVerticle extends VerticleBase {
         }
     }
 
-    /** Sends everybody who waits to the next coordinator. */
+    /** Sends the clients of waiting requests to the next coordinator. */
     @Override
     public Future<?> stop() {
         Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();

@@ -92,7 +92,7 @@ public final class ShareStates {
                 }));
     }
 
-    /** @param leaderEpoch of who reads to go on from there */
+    /** @param leaderEpoch of the leader that takes the partition over */
     public Future<ShareStateAnswer> read(ShareKey key, int leaderEpoch) {
         return at(key, new ShareStateRequest.Read(key, leaderEpoch), leader -> nodes.ask(
                         leader,
@@ -128,7 +128,7 @@ public final class ShareStates {
                 }));
     }
 
-    /** For whoever only wants to know how far a group is; the answer has no batches. */
+    /** Only the position of a group; the answer has no batches. */
     public Future<ShareStateAnswer> summary(ShareKey key) {
         return at(key, new ShareStateRequest.Read(key, ShareStateRequest.ANY_LEADER), leader -> nodes.ask(
                         leader,
@@ -207,14 +207,18 @@ public final class ShareStates {
                 }));
     }
 
-    /** A group does not read these partitions any more. What cannot be deleted now is of no use to anybody, and does no harm. */
+    /** Deletes the state of partitions that a group no longer reads. State that cannot be deleted now does no harm. */
     public Future<Void> deleteAll(String groupId, Collection<PartitionId> partitions) {
         List<Future<?>> deleted = new ArrayList<>();
         partitions.forEach(
                 partition -> deleted.add(delete(new ShareKey(groupId, partition.topicId(), partition.partition()))
                         .onSuccess(answer -> {
                             if (answer.error() != Errors.NONE) {
-                                LOG.info("group={} partition={}: state stays: {}", groupId, partition, answer.error());
+                                LOG.info(
+                                        "group={} partition={}: could not delete the state: {}",
+                                        groupId,
+                                        partition,
+                                        answer.error());
                             }
                         })));
         return Future.all(deleted).mapEmpty();

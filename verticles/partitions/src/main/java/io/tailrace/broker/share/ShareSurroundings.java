@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * What the share-partitions of a verticle have in common.
  *
- * @param flush called when somebody may have been answered
+ * @param flush called when requests may have been answered
  */
 record ShareSurroundings(
         Vertx vertx,

@@ -14,8 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the changes of one share-partition written, one write at a time: what changes meanwhile goes out with the next one. A write that fails for a
- * while is repeated; whoever waits for it hears of that after some seconds.
+ * Saves the changes of one share-partition, one write at a time; later changes go out with the next one. A failed write is
+ * retried, and waiting requests get the error after some seconds.
  */
 final class ShareWriter {
 
@@ -42,9 +42,9 @@ final class ShareWriter {
     private Errors ended = Errors.NONE;
 
     /**
-     * @param flush called when those who wait may have been told something
-     * @param onRefused told why nothing can be written any more
-     * @param onWritten told what is written, each time
+     * @param flush called when waiting requests may have been answered
+     * @param onRefused receives the error when no more writes are possible
+     * @param onWritten receives the saved state after each write
      */
     ShareWriter(
             Vertx vertx, Target target, Runnable flush, Consumer<Errors> onRefused, Consumer<SavedShare> onWritten) {
@@ -60,7 +60,7 @@ final class ShareWriter {
         stateEpoch = epoch;
     }
 
-    /** Tells when the changes so far are written. */
+    /** Calls back when the changes so far are written. */
     void await(Consumer<Errors> answer) {
         waiting.add(new Waiting(answer, SteadyClock.nowMs() + PATIENCE_MS));
     }
@@ -81,7 +81,7 @@ final class ShareWriter {
         target.write(stateEpoch, saved).onSuccess(written -> {
             writing = false;
             if (state == null) {
-                // Who goes on here may have read before this was written, and hand out the same records again.
+                // The successor may have loaded the state before this write, and deliver the same records again.
                 mine.forEach(each -> each.answer().accept(ended));
             } else if (written.error() == Errors.NONE) {
                 mine.forEach(each -> each.answer().accept(Errors.NONE));
@@ -112,7 +112,7 @@ final class ShareWriter {
         }
     }
 
-    /** Nothing is written any more; who waits hears why. */
+    /** Stops writing; waiting requests get the error. */
     void end(Errors why) {
         state = null;
         ended = why;

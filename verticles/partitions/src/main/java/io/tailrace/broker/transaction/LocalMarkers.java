@@ -33,7 +33,7 @@ public final class LocalMarkers {
     /**
      * A partition that is to have the marker.
      *
-     * @param told NONE when the marker is in the log of every replica in sync, else why it is not
+     * @param told receives NONE when the marker is in the log of every in-sync replica, else the error
      */
     public record Recipient(String topic, int partition, Consumer<Errors> told) {}
 
@@ -47,7 +47,7 @@ public final class LocalMarkers {
         this.groups = groups;
     }
 
-    /** Done when every recipient has been told; never fails. */
+    /** Completes when every recipient has its result; never fails. */
     public Future<?> write(Batch.Marker marker, int transactionVersion, List<Recipient> recipients) {
         ClusterImage image = metadata.image();
         ByteBuffer encoded = CoordinatorBatches.encode(marker);

@@ -28,12 +28,12 @@ import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMa
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Tells the partitions of a transaction how it ended, wherever they are led, for as long as it takes: the outcome is decided, and consumers wait behind
- * each partition that does not know.
+ * Writes the markers of an ended transaction to its partitions, on any node. It retries without a time limit: the outcome is
+ * decided, and consumers wait in each partition that lacks the marker.
  */
 record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers here, NodeApis nodes) {
 
-    /** The first version that tells whether the marker's epoch is its own. */
+    /** The first version that says whether the marker has an epoch of its own. */
     private static final short VERSION = 2;
 
     /** What Kafka calls the protocol in which each transaction has an epoch of its own. */

@@ -52,7 +52,7 @@ public final class TransactionCoordinators {
         this.nodes = nodes;
     }
 
-    /** Asks the coordinator of a transactional id, if it is on this node. Nobody has an empty one. */
+    /** Asks the coordinator of a transactional id, if it is on this node. An empty id has no coordinator. */
     public Future<TransactionReply> ask(String transactionalId, TransactionRequest request) {
         if (transactionalId.isEmpty()) {
             return Future.succeededFuture(new TransactionReply.Refused(Errors.INVALID_REQUEST));
