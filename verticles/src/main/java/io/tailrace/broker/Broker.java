@@ -11,7 +11,6 @@ import io.tailrace.broker.config.CleanerConfig;
 import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.config.GroupConfig;
 import io.tailrace.broker.config.ScrubConfig;
-import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.gateway.ClusterApis;
 import io.tailrace.broker.gateway.ClusterLogs;
 import io.tailrace.broker.group.GroupCoordinatorVerticle;
@@ -54,11 +53,9 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.transaction.TransactionRules;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.log.LogDirectories;
-import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -117,7 +114,7 @@ public final class Broker {
     private final Bus bus;
     private final NodeCalls calls;
     private final NodeApis nodes;
-    private final Storage storage;
+    private final NodeStorage storage;
     private final LogDirectories directories;
     private final Promise<Throwable> broken = Promise.promise();
     private final List<PartitionLogVerticle> logs = new ArrayList<>();
@@ -126,11 +123,12 @@ public final class Broker {
     private final List<String> cleaners = new ArrayList<>();
     private final NodeRegistry schemas;
     private final GatewayDeployment gateway;
+    private final BackupDeployment backup;
     private volatile @Nullable KafkaListeners listeners;
     private final NodeMetrics metrics = new NodeMetrics();
     private volatile OptionalInt httpPort = OptionalInt.empty();
 
-    private Broker(Vertx vertx, BrokerConfig config, ClusterSeat seat, Storage storage) {
+    private Broker(Vertx vertx, BrokerConfig config, ClusterSeat seat, NodeStorage storage) {
         this.vertx = vertx;
         this.config = config;
         this.peers = seat.peers();
@@ -141,7 +139,8 @@ public final class Broker {
                         failure))));
         this.storage = storage;
         this.directories = storage.directories();
-        this.metadata = new NodeMetadata(vertx, config, seat, storage.claimed(), broken::tryComplete);
+        this.metadata =
+                new NodeMetadata(vertx, config, seat, storage.claimed(), storage.restored(), broken::tryComplete);
         if (!directories.failures().isEmpty()) {
             metadata.logLost();
         }
@@ -166,6 +165,7 @@ public final class Broker {
                 metrics.listeners());
         this.nodes = new NodeApis(config.node().id(), bus, calls);
         this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
+        this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes);
         this.gateway = new GatewayDeployment(vertx, config);
     }
 
@@ -186,7 +186,7 @@ public final class Broker {
                         it -> VertxSettings.createClustered(config.node().id(), config.cluster(), it, losses))
                 .orElseGet(() -> Future.succeededFuture(VertxSettings.create()));
         made.onFailure(started::fail).onSuccess(vertx -> ClusterSeat.take(vertx, config, tls)
-                .compose(seat -> vertx.<Storage>executeBlocking(() -> Storage.open(config, seat.clusterId()))
+                .compose(seat -> vertx.<NodeStorage>executeBlocking(() -> NodeStorage.open(config, seat.clusterId()))
                         .map(storage -> new Broker(vertx, config, seat, storage)))
                 .onSuccess(broker -> {
                     losses.tell(broker);
@@ -249,6 +249,7 @@ public final class Broker {
                 .compose(copying -> startGroups())
                 .compose(coordinating -> startShares())
                 .compose(coordinating -> startTransactions())
+                .compose(coordinating -> backup.start(metrics.registry(), this::coordinating))
                 .compose(coordinating -> startCleaner())
                 .compose(cleaning -> startScrub())
                 .onSuccess(scrubbing -> schemas.start())
@@ -414,7 +415,8 @@ public final class Broker {
                 bus, view, nodeId, nodes, new GroupCoordinators(bus, view, nodeId), rules);
         return vertx.deployVerticle(new TransactionCoordinatorVerticle(
                         transactionPorts,
-                        logs.stream().map(PartitionLogVerticle::context).toList()))
+                        logs.stream().map(PartitionLogVerticle::context).toList(),
+                        backup.markers()))
                 .onSuccess(this::coordinating);
     }
 
@@ -494,26 +496,5 @@ public final class Broker {
         return Future.join(parts)
                 .onFailure(failure -> LOG.warn("a part of the node did not stop cleanly", failure))
                 .transform(done -> Future.succeededFuture());
-    }
-
-    /** What is known of the disks before anything runs; they are this node's until the locks are closed. */
-    private record Storage(
-            DirectoryLocks locks, List<MetaProperties> claimed, LogDirectories directories, DiskSpace space) {
-
-        static Storage open(BrokerConfig config, Optional<String> clusterId) throws Exception {
-            List<Path> dirs = config.storage().dirs();
-            DirectoryLocks locks = DirectoryLocks.take(dirs);
-            try {
-                boolean isNew = clusterId.isEmpty() && MetaProperties.find(dirs).isEmpty();
-                List<MetaProperties> claimed = MetaProperties.claim(
-                        dirs, config.node().id(), isNew ? config.metadata().clusterId() : clusterId);
-                DiskSpace space = new DiskSpace(config.storage());
-                space.look();
-                return new Storage(locks, claimed, LogDirectories.open(new RealDisk(space::seen), dirs), space);
-            } catch (Exception refused) {
-                locks.close();
-                throw refused;
-            }
-        }
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.api.NodeProperties;
 import io.tailrace.broker.api.cluster.QuorumState;
+import io.tailrace.broker.backup.restore.RestoreNote;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.KnownKeys;
@@ -21,6 +22,7 @@ import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.Incarnation;
 import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.cluster.metadata.MetadataRecord;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -59,6 +61,7 @@ final class NodeMetadata {
             BrokerConfig config,
             ClusterSeat seat,
             List<MetaProperties> claimed,
+            List<MetadataRecord> restored,
             Consumer<Throwable> broken) {
         this.config = config;
         this.seat = seat;
@@ -70,7 +73,7 @@ final class NodeMetadata {
         this.plane = new ControlPlane(
                 vertx,
                 seat.bus(),
-                controllerConfig(directory),
+                controllerConfig(directory, restored),
                 config.cluster().heartbeatMs(),
                 config.cluster().voters(),
                 new KafkaConfigPolicy(keys, config.explicit()),
@@ -128,6 +131,7 @@ final class NodeMetadata {
                         REGISTRATION_TIMEOUT_MS))
                 .compose(registered -> vertx.executeBlocking(() -> {
                     CleanShutdown.forget(dir);
+                    RestoreNote.forget(dir);
                     return registered;
                 }));
     }
@@ -177,7 +181,7 @@ final class NodeMetadata {
         return plane.stop();
     }
 
-    private ControllerConfig controllerConfig(MetaProperties locked) {
+    private ControllerConfig controllerConfig(MetaProperties locked, List<MetadataRecord> restored) {
         return new ControllerConfig(
                 config.node().id(),
                 locked.clusterId(),
@@ -197,7 +201,8 @@ final class NodeMetadata {
                         config.cluster().replacementMs()),
                 config.internalTopics(),
                 new ControllerConfig.Scaling(
-                        config.cluster().moveDiskMaxPercent(), config.cluster().shutdownWaitMs()));
+                        config.cluster().moveDiskMaxPercent(), config.cluster().shutdownWaitMs()),
+                restored);
     }
 
     /**

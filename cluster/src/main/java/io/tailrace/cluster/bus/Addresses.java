@@ -17,8 +17,10 @@ public final class Addresses {
     private static final String PRESENCE = "presence.";
     private static final String SCHEMAS = "schemas.";
 
+    private static final String BACKUP = "backup.";
+
     /** All that is clustered, each with a node's id behind it. */
-    private static final List<String> CLUSTERED = List.of(CONTROLLER, GATEWAY, PRESENCE, SCHEMAS);
+    private static final List<String> CLUSTERED = List.of(CONTROLLER, GATEWAY, PRESENCE, SCHEMAS, BACKUP);
 
     private Addresses() {}
 
@@ -65,6 +67,11 @@ public final class Addresses {
     /** Where the leader of {@code _schemas} takes changes to the registry. Clustered; nodes of releases before it have no such address. */
     public static String schemas(int node) {
         return SCHEMAS + node;
+    }
+
+    /** Where a node with a backup answers the controller's node. Clustered; earlier releases have no such address. */
+    public static String backup(int node) {
+        return BACKUP + node;
     }
 
     /** Where a node takes commands for the controller, should it be it. Clustered. */

@@ -181,6 +181,16 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
 
     /** The first leader of a new log writes down what the cluster is; a later one checks it. */
     private void form(List<ControllerEffect> effects) {
+        List<MetadataRecord> restored = config.restored();
+        if (committed.version() < restored.size()) {
+            // They may take several entries; the version says how far an earlier leader came.
+            Draft rest = new Draft(drafted);
+            rest.emitEach(restored.subList((int) committed.version(), restored.size()));
+            drafted = rest.image();
+            outbox.add(rest.units());
+            flush(effects);
+            return;
+        }
         if (committed.version() > 0) {
             if (!committed.clusterId().equals(config.clusterId())) {
                 fail(

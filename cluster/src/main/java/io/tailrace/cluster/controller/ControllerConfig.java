@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.controller;
 
+import io.tailrace.cluster.metadata.MetadataRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.apache.kafka.common.Uuid;
  * @param features what this program supports, by feature name
  * @param incarnationId of the process: who registers under this node's id with another one is a second process; empty not to look
  * @param internalTopics what the topics of coordinators are meant to be; the controller does not create them, but adds replicas that are missing
+ * @param restored the first records of a cluster that is restored from a backup; else empty
  */
 public record ControllerConfig(
         int nodeId,
@@ -24,7 +26,21 @@ public record ControllerConfig(
         Optional<Uuid> incarnationId,
         Liveness liveness,
         List<InternalTopic> internalTopics,
-        Scaling scaling) {
+        Scaling scaling,
+        List<MetadataRecord> restored) {
+
+    /** For a cluster that begins empty. */
+    public ControllerConfig(
+            int nodeId,
+            String clusterId,
+            TopicDefaults topics,
+            Map<String, FeatureLevels> features,
+            Optional<Uuid> incarnationId,
+            Liveness liveness,
+            List<InternalTopic> internalTopics,
+            Scaling scaling) {
+        this(nodeId, clusterId, topics, features, incarnationId, liveness, internalTopics, scaling, List.of());
+    }
 
     /** With the usual rules for moves. */
     public ControllerConfig(
@@ -65,7 +81,15 @@ public record ControllerConfig(
     /** The same on a node whose process has this incarnation. */
     public ControllerConfig with(Uuid incarnation) {
         return new ControllerConfig(
-                nodeId, clusterId, topics, features, Optional.of(incarnation), liveness, internalTopics, scaling);
+                nodeId,
+                clusterId,
+                topics,
+                features,
+                Optional.of(incarnation),
+                liveness,
+                internalTopics,
+                scaling,
+                restored);
     }
 
     /** The highest level of each feature, as a node tells the controller. */

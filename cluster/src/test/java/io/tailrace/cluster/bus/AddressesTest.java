@@ -11,7 +11,11 @@ class AddressesTest {
     @Test
     void everyClusteredAddressTellsItsNode() {
         assertThat(List.of(
-                        Addresses.controller(12), Addresses.gateway(12), Addresses.presence(12), Addresses.schemas(12)))
+                        Addresses.controller(12),
+                        Addresses.gateway(12),
+                        Addresses.presence(12),
+                        Addresses.schemas(12),
+                        Addresses.backup(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))
                 .allSatisfy(address -> assertThat(Addresses.nodeOf(address)).hasValue(12));
     }

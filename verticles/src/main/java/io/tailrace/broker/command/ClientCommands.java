@@ -53,6 +53,7 @@ public final class ClientCommands {
         Map<String, String> commands = new LinkedHashMap<>();
         commands.put("start", "Starts a broker. It needs no configuration.");
         commands.put("stop", "Stops the brokers of this installation.");
+        commands.put("restore", "Restores a cluster or a topic from the backup.");
         commands.put("bench", "Measures a broker, or compares two.");
         commands.put("warm-up", ""); // the launcher's
         return commands;

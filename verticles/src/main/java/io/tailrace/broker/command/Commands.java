@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             StartCommand.class,
             StopCommand.class,
+            RestoreCommand.class,
             BenchCommand.class,
             VersionCommand.class,
             WarmUpCommand.class,

@@ -142,6 +142,7 @@ public final class ConfigLoader {
         }
         checkNames(settings);
         StorageConfig storage = StorageConfig.from(settings);
+        BackupKeys.from(settings, storage);
         ListenersConfig listeners = ListenersConfig.from(settings);
         HttpConfig http = HttpConfig.from(settings, listeners.bound());
         List<ListenerAddress> all = new ArrayList<>(listeners.bound());

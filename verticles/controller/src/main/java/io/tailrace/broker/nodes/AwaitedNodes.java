@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Who waits for an answer of which node. The event bus does not tell that a node has ended before it answered, so all time would run out: here the wait
  * ends when the cluster no longer counts on that start of the node. Safe from any thread.
  */
-final class AwaitedNodes {
+public final class AwaitedNodes {
 
     private record Waiting<T>(long brokerEpoch, Promise<T> first) {
 
@@ -29,7 +29,7 @@ final class AwaitedNodes {
     private final MetadataView metadata;
     private final Map<Integer, Set<Waiting<?>>> byNode = new ConcurrentHashMap<>();
 
-    AwaitedNodes(MetadataView metadata) {
+    public AwaitedNodes(MetadataView metadata) {
         this.metadata = metadata;
         metadata.onChange(
                 image -> byNode.forEach((nodeId, all) -> all.forEach(waiting -> waiting.endIfGone(nodeId, image))));
@@ -40,7 +40,7 @@ final class AwaitedNodes {
      *
      * @param first completed by the answer, or before it
      */
-    <T> Future<T> await(int nodeId, Future<T> answer, Promise<T> first) {
+    public <T> Future<T> await(int nodeId, Future<T> answer, Promise<T> first) {
         BrokerImage asked = metadata.image().brokers().get(nodeId);
         if (asked == null || asked.fenced()) {
             return answer; // the node may have come just now: its answer, or the end of the time, will tell

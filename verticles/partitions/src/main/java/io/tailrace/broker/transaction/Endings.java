@@ -29,10 +29,12 @@ final class Endings {
 
     private final Vertx vertx;
     private final MarkerWriter markers;
+    private final MarkerGate gate;
     private final Map<HostedCoordinator<?, ?, ?>, Set<String>> inHand = new HashMap<>();
     private final Set<HostedCoordinator<?, ?, ?>> asked = new HashSet<>();
 
-    Endings(Vertx vertx, MarkerWriter markers) {
+    Endings(Vertx vertx, MarkerWriter markers, MarkerGate gate) {
+        this.gate = gate;
         this.vertx = vertx;
         this.markers = markers;
     }
@@ -61,7 +63,7 @@ final class Endings {
             HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, Transaction transaction) {
         int epoch = coordinator.leaderEpoch();
         inHand.computeIfAbsent(coordinator, first -> new HashSet<>()).add(transaction.transactionalId());
-        markers.write(transaction, epoch, () -> coordinator.leaderEpoch() == epoch)
+        gate.pass(() -> markers.write(transaction, epoch, () -> coordinator.leaderEpoch() == epoch))
                 .onSuccess(told -> {
                     if (told) {
                         report(coordinator, transaction);

@@ -30,9 +30,9 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
     private final List<TransactionShard> shards = new ArrayList<>();
 
     /** @param logShards the contexts of the log shards, in their order */
-    public TransactionCoordinatorVerticle(Ports ports, List<Context> logShards) {
+    public TransactionCoordinatorVerticle(Ports ports, List<Context> logShards, MarkerGate markers) {
         for (Context logShard : logShards) {
-            shards.add(new TransactionShard(shards.size(), logShard, ports));
+            shards.add(new TransactionShard(shards.size(), logShard, ports, markers));
         }
     }
 

@@ -33,15 +33,15 @@ final class TransactionShard {
     private @Nullable MessageConsumer<Call<TransactionCall>> consumer;
 
     /** @param context of the log shard */
-    TransactionShard(int shard, Context context, TransactionCoordinatorVerticle.Ports ports) {
+    TransactionShard(int shard, Context context, TransactionCoordinatorVerticle.Ports ports, MarkerGate gate) {
         this.shard = shard;
         this.context = context;
         this.ports = ports;
         Vertx vertx = context.owner();
         Bus bus = ports.bus();
         LocalMarkers here = new LocalMarkers(bus, ports.metadata(), ports.groups());
-        Endings endings =
-                new Endings(vertx, new MarkerWriter(vertx, ports.metadata(), ports.nodeId(), here, ports.nodes()));
+        Endings endings = new Endings(
+                vertx, new MarkerWriter(vertx, ports.metadata(), ports.nodeId(), here, ports.nodes()), gate);
         this.host = new CoordinatorHost<>(
                 new CoordinatorHost.Node(ports.nodeId(), context, bus, ports.metadata()),
                 new CoordinatorHost.Kind<>(

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backups;
+
+import static io.tailrace.broker.backups.Backups.record;
+import static io.tailrace.broker.backups.Backups.records;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.FreePorts;
+import io.tailrace.broker.OneEpochProducer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three nodes are backed up under transactions of both protocols, while their controller stops. {@code -Dtailrace.restores=100} restores more
+ * points.
+ */
+final class BackupClusterIT {
+
+    private static final int RESTORES = Integer.getInteger("tailrace.restores", 3);
+    private static final List<String> WRITERS = List.of("own-epochs", "one-epoch");
+    private static final List<TopicPartition> LEDGER = IntStream.range(0, 3)
+            .mapToObj(it -> new TopicPartition("ledger", it))
+            .toList();
+    private static final TopicPartition INPUT = LEDGER.getFirst();
+
+    @TempDir
+    private Path dir;
+
+    private final AtomicBoolean goesOn = new AtomicBoolean(true);
+    private final Map<String, Integer> commits = new ConcurrentHashMap<>();
+
+    @Test
+    void everyPointHasWholeTransactionsAndTheClusterReturns() throws Exception {
+        Backups backups = new Backups(dir.resolve("backup"));
+        List<Instant> points = backUpUnderLoad(backups);
+
+        for (int i = 0; i < RESTORES; i++) {
+            Instant point = points.get(i * points.size() / RESTORES);
+            Path data = dir.resolve("alone" + i);
+            assertThat(backups.restore(data, "--at", point.toString())).contains("Restored node 1");
+            try (BrokerFixture node = BrokerFixture.start(data)) {
+                assertThat(check(node)).as("at %s", point).isPositive();
+            }
+        }
+
+        List<String[]> nodes = nodes();
+        for (int node = 2; node <= 3; node++) { // node 1 is forgotten, and must not empty its partitions
+            Stream<String> overrides =
+                    IntStream.range(0, nodes.getFirst().length / 2).boxed().flatMap(pairsOf(nodes.get(node - 1)));
+            assertThat(backups.restore(dir.resolve("new" + node), overrides.toArray(String[]::new)))
+                    .contains("Restored node " + node, "--nodes 1,2,3");
+        }
+        List<BrokerFixture> cluster = new ArrayList<>(start("new", nodes.subList(1, 3), 2));
+        try (Admin admin = cluster.getFirst().admin()) {
+            cluster.addAll(start("new", nodes.subList(0, 1), 1));
+            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+                            ClusterProcesses.describe(admin, "ledger").partitions())
+                    .allMatch(it -> it.isr().size() == 3));
+            assertThat(check(cluster.getFirst())).isEqualTo(commits.get(WRITERS.get(0)) + commits.get(WRITERS.get(1)));
+        } finally {
+            together(cluster.stream().<Runnable>map(it -> it::close).toList());
+        }
+    }
+
+    /** Returns the points that were made while transactions ran. */
+    private List<Instant> backUpUnderLoad(Backups backups) throws Exception {
+        List<BrokerFixture> cluster = new ArrayList<>(
+                start("old", nodes().stream().map(backups::settings).toList(), 1));
+        try (Admin admin = cluster.getFirst().admin();
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            admin.createTopics(List.of(new NewTopic("ledger", LEDGER.size(), (short) 3)))
+                    .all()
+                    .get();
+            int controller = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
+            BrokerFixture staying = cluster.get(controller % 3);
+            List<CompletableFuture<Void>> writers = WRITERS.stream()
+                    .map(name -> CompletableFuture.runAsync(() -> write(staying, name), threads))
+                    .toList();
+            Instant first;
+            try {
+                Awaitility.await().atMost(Backups.PATIENCE).until(() -> commits.size() == WRITERS.size());
+                first = backups.awaitPoint();
+                awaitPoints(backups, RESTORES / 2 + 10);
+                cluster.remove(controller - 1).close();
+                awaitPoints(backups, RESTORES / 2 + 10);
+            } finally {
+                goesOn.set(false);
+            }
+            List<Instant> points =
+                    backups.points().stream().filter(first::isBefore).toList();
+            writers.forEach(CompletableFuture::join);
+            backups.awaitPoint();
+            return points;
+        } finally {
+            together(cluster.stream().<Runnable>map(it -> it::close).toList());
+        }
+    }
+
+    private static void awaitPoints(Backups backups, int more) throws IOException {
+        int wanted = backups.points().size() + more;
+        Awaitility.await().atMost(Backups.PATIENCE).until(() -> backups.points().size() >= wanted);
+    }
+
+    /** Each transaction writes its number to all partitions, and commits the offset behind its first record. One in four is aborted. */
+    private void write(BrokerFixture node, String name) {
+        try (KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", name, "linger.ms", "0")) {
+            (name.equals("one-epoch") ? OneEpochProducer.of(producer) : producer).initTransactions();
+            for (int number = 0; goesOn.get(); number++) {
+                String value = number % 4 == 3 ? "aborted" : Integer.toString(number);
+                producer.beginTransaction();
+                var sent = LEDGER.stream()
+                        .map(it -> producer.send(record(it, name, value)))
+                        .toList();
+                OffsetAndMetadata behind =
+                        new OffsetAndMetadata(sent.getFirst().get().offset() + 1, value);
+                producer.sendOffsetsToTransaction(Map.of(INPUT, behind), group(name));
+                if (value.equals("aborted")) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                    commits.merge(name, 1, Integer::sum);
+                }
+            }
+        } catch (InterruptedException | ExecutionException failed) {
+            throw new AssertionError(failed);
+        }
+    }
+
+    @SuppressWarnings("removal") // a group without members has no other way
+    private static ConsumerGroupMetadata group(String name) {
+        return new ConsumerGroupMetadata(name);
+    }
+
+    /** Returns the number of committed transactions. */
+    private static int check(BrokerFixture node) throws Exception {
+        List<List<String>> partitions =
+                LEDGER.stream().map(it -> records(node, it)).toList();
+        try (Admin admin = node.admin()) {
+            for (TopicPartition partition : LEDGER) {
+                assertThat(admin.describeProducers(List.of(partition))
+                                .partitionResult(partition)
+                                .get()
+                                .activeProducers())
+                        .allMatch(it -> it.currentTransactionStartOffset().isEmpty());
+            }
+            for (String name : WRITERS) {
+                List<String> values = values(partitions.getFirst(), name);
+                assertThat(values).doesNotContain("aborted");
+                assertThat(partitions)
+                        .allSatisfy(it -> assertThat(values(it, name)).isEqualTo(values));
+                OffsetAndMetadata committed = admin.listConsumerGroupOffsets(
+                                name, new ListConsumerGroupOffsetsOptions().requireStable(true))
+                        .partitionsToOffsetAndMetadata()
+                        .get()
+                        .get(INPUT);
+                assertThat(partitions.getFirst())
+                        .contains((committed.offset() - 1) + ":" + name + "=" + values.getLast());
+            }
+        }
+        return partitions.getFirst().size();
+    }
+
+    private static List<String> values(List<String> records, String key) {
+        return records.stream()
+                .filter(it -> it.contains(":" + key + "="))
+                .map(it -> it.substring(it.indexOf('=') + 1))
+                .toList();
+    }
+
+    private static List<String[]> nodes() {
+        List<String> addresses = Stream.generate(() -> "127.0.0.1:" + FreePorts.inARow(3))
+                .limit(3)
+                .toList();
+        return IntStream.range(0, 3)
+                .mapToObj(i -> new String[] {
+                    "node.id",
+                    Integer.toString(i + 1),
+                    "listeners",
+                    "PLAINTEXT://127.0.0.1:" + FreePorts.one(),
+                    "cluster.listener",
+                    addresses.get(i),
+                    "cluster.secret",
+                    Backups.SECRET,
+                    "controller.quorum.bootstrap.servers",
+                    String.join(",", addresses),
+                    "controlled.shutdown.wait.ms",
+                    "0"
+                })
+                .toList();
+    }
+
+    private static Function<Integer, Stream<String>> pairsOf(String[] settings) {
+        return pair -> Stream.of("-o", settings[2 * pair] + "=" + settings[2 * pair + 1]);
+    }
+
+    private List<BrokerFixture> start(String prefix, List<String[]> nodes, int firstId) {
+        BrokerFixture[] started = new BrokerFixture[nodes.size()];
+        together(IntStream.range(0, started.length)
+                .<Runnable>mapToObj(
+                        i -> () -> started[i] = BrokerFixture.start(dir.resolve(prefix + (firstId + i)), nodes.get(i)))
+                .toList());
+        return List.of(started);
+    }
+
+    private static void together(List<Runnable> steps) {
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            steps.stream()
+                    .map(it -> CompletableFuture.runAsync(it, threads))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+    }
+}

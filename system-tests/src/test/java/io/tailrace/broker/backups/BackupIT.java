@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backups;
+
+import static io.tailrace.broker.backups.Backups.record;
+import static io.tailrace.broker.backups.Backups.records;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.BrokerFixture;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One node is backed up while it is used in many ways, and restored by the command. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class BackupIT {
+
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final TopicPartition TRIMMED = new TopicPartition("orders", 1);
+    private static final TopicPartition EMPTIED = new TopicPartition("orders", 2);
+    private static final TopicPartition PRICES = new TopicPartition("prices", 0);
+    private static final TopicPartition PAYMENTS = new TopicPartition("payments", 0);
+    private static final AclBinding RULE = new AclBinding(
+            new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL),
+            new AccessControlEntry("User:alice", "*", AclOperation.READ, AclPermissionType.ALLOW));
+    private static final ClientQuotaEntity ALICE = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "alice"));
+    private static final String[] RULES = {
+        "authorizer.class.name",
+        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users",
+        "User:ANONYMOUS"
+    };
+
+    private final Map<TopicPartition, List<String>> before = new HashMap<>();
+    private Path dir;
+    private Backups backups;
+    private Instant early;
+    private long oldProducerId;
+    private BrokerFixture restored;
+    private Admin admin;
+
+    @BeforeAll
+    void useBackUpAndRestore(@TempDir Path temporary) throws Exception {
+        dir = temporary;
+        backups = new Backups(dir.resolve("backup"));
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("old"), backups.settings(RULES));
+                Admin old = node.admin()) {
+            node.topic("orders", 4, "retention.ms", "123456789");
+            node.topic("prices", 1, "cleanup.policy", "compact");
+            node.topic("payments", 1);
+            node.topic("mistake", 1);
+            write(node, old);
+            administer(old);
+            try (KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "pay")) {
+                producer.initTransactions();
+                producer.beginTransaction();
+                producer.send(record(PAYMENTS, "p", "committed"));
+                producer.commitTransaction();
+                producer.beginTransaction();
+                producer.send(record(PAYMENTS, "p", "open")).get();
+                backups.awaitPoint();
+                Stream.of(ORDERS, TRIMMED, PRICES).forEach(it -> before.put(it, records(node, it)));
+                oldProducerId = producerIds(old, PAYMENTS).getFirst();
+            }
+        }
+        assertThat(backups.restore(dir.resolve("new"))).contains("Restored node 1", "in 1 places");
+        restored = BrokerFixture.start(dir.resolve("new"), RULES);
+        admin = restored.admin();
+    }
+
+    private void write(BrokerFixture node, Admin old) throws Exception {
+        try (KafkaProducer<byte[], byte[]> producer = node.producer("compression.type", "gzip", "linger.ms", "60000")) {
+            producer.send(record(ORDERS, "first", "a visible secret"));
+            producer.flush();
+            early = backups.awaitPoint();
+            for (int i = 0; i < 100; i++) {
+                for (TopicPartition partition : List.of(ORDERS, TRIMMED, EMPTIED, PRICES)) {
+                    producer.send(record(partition, "k" + i % 7, "v" + i));
+                }
+            }
+        }
+        old.deleteRecords(Map.of(TRIMMED, RecordsToDelete.beforeOffset(42), EMPTIED, RecordsToDelete.beforeOffset(100)))
+                .all()
+                .get();
+        old.deleteTopics(List.of("mistake")).all().get();
+    }
+
+    private static void administer(Admin old) throws Exception {
+        old.alterConsumerGroupOffsets("billing", Map.of(ORDERS, new OffsetAndMetadata(17, "note")))
+                .all()
+                .get();
+        old.createAcls(List.of(RULE)).all().get();
+        old.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
+                        "alice", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), "password")))
+                .all()
+                .get();
+        old.alterClientQuotas(List.of(new ClientQuotaAlteration(
+                        ALICE, List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1e6)))))
+                .all()
+                .get();
+    }
+
+    @AfterAll
+    void stop() {
+        admin.close();
+        restored.close();
+    }
+
+    @Test
+    void restoresRecordsWithTheirOffsets() throws Exception {
+        before.forEach(
+                (partition, records) -> assertThat(records(restored, partition)).isEqualTo(records));
+        assertThat(before.get(TRIMMED)).first().isEqualTo("42:k0=v42");
+        assertThat(offset(TRIMMED, OffsetSpec.earliest()).offset()).isEqualTo(42);
+        assertThat(offset(EMPTIED, OffsetSpec.earliest()).offset()).isEqualTo(100);
+        assertThat(offset(EMPTIED, OffsetSpec.latest()).offset()).isEqualTo(100);
+    }
+
+    @Test
+    void restoresSettingsUsersRulesQuotasAndGroups() throws Exception {
+        ConfigResource orders = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
+        assertThat(admin.listTopics().names().get()).containsExactlyInAnyOrder("orders", "prices", "payments");
+        assertThat(admin.describeConfigs(List.of(orders))
+                        .all()
+                        .get()
+                        .get(orders)
+                        .get("retention.ms")
+                        .value())
+                .isEqualTo("123456789");
+        assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("alice");
+        assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).containsExactly(RULE);
+        assertThat(admin.describeClientQuotas(ClientQuotaFilter.all())
+                        .entities()
+                        .get())
+                .containsEntry(ALICE, Map.of("producer_byte_rate", 1e6));
+        assertThat(admin.listConsumerGroupOffsets("billing")
+                        .partitionsToOffsetAndMetadata()
+                        .get())
+                .containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
+    }
+
+    @Test
+    void abortsOpenTransactionsAndReusesNoProducerIdOrEpoch() throws Exception {
+        try (KafkaProducer<byte[], byte[]> producer = restored.producer("transactional.id", "pay")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(record(PAYMENTS, "p", "later"));
+            producer.commitTransaction();
+        }
+        Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(records(restored, PAYMENTS))
+                .containsExactly("0:p=committed", "4:p=later"));
+        assertThat(producerIds(admin, PAYMENTS).getLast()).isGreaterThan(oldProducerId + 1_000_000_000);
+        assertThat(offset(PAYMENTS, OffsetSpec.latest()).leaderEpoch().orElseThrow())
+                .isGreaterThan(100_000);
+    }
+
+    @Test
+    void restoresAnEarlierMomentAndBacksUpToAFolderOfItsOwn() throws Exception {
+        Backups shared = new Backups(dir.resolve("shared"));
+        copy(backups.place(), shared.place());
+        List<Instant> oldPoints = shared.points();
+        assertThat(shared.restore(dir.resolve("early"), "--at", early.toString()))
+                .contains("Point " + early);
+        try (BrokerFixture node =
+                BrokerFixture.start(dir.resolve("early"), shared.settings("backup.retention.ms", "1000"))) {
+            shared.awaitPoint();
+            node.restart();
+            shared.awaitPoint();
+            assertThat(records(node, ORDERS)).containsExactly("0:first=a visible secret");
+            assertThat(records(node, new TopicPartition("mistake", 0))).isEmpty();
+        }
+        assertThat(shared.points()).containsAll(oldPoints);
+        assertThat(shared.restore(dir.resolve("unused"))).contains("Choose one with --backup");
+    }
+
+    @Test
+    void listsAndChecksWithoutWriting() {
+        assertThat(backups.restore(dir.resolve("unused"), "--list"))
+                .contains("3 topics", "1 users, 1 rules, 1 quotas", "deleted topic mistake");
+        assertThat(backups.restore(dir.resolve("unused"), "--dry-run")).contains("All records can be read");
+        assertThat(dir.resolve("unused")).doesNotExist();
+    }
+
+    @Test
+    void storesNothingInClearText() throws IOException {
+        for (Path file : files(backups.place())) {
+            assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .doesNotContain("billing", "committed", "orders");
+        }
+    }
+
+    @Test
+    void namesWhatStandsInTheWayOfARestore() {
+        Path unused = dir.resolve("unused");
+        assertThat(backups.restore(dir.resolve("old"))).contains("is not empty");
+        assertThat(backups.restore(unused, "-o", "backup.secret=not the secret at all"))
+                .contains("another backup.secret");
+        assertThat(backups.restore(unused, "--at", "2020-01-01")).contains("the oldest point");
+        assertThat(backups.restore(unused, "--at", "soon")).contains("--at: ");
+        assertThat(backups.restore(unused, "--from", dir.resolve("nothing").toString()))
+                .contains("there is no backup");
+        assertThat(backups.restore(unused, "--from", "s3://bucket")).contains("needs backup.s3.endpoint");
+    }
+
+    @Test
+    void aNodeDoesNotStartAfterARestoreOfDamagedObjects() throws IOException {
+        Backups damaged = new Backups(dir.resolve("damaged"));
+        copy(backups.place(), damaged.place());
+        for (Path file : files(damaged.place())) {
+            if (file.getParent().endsWith("data")) {
+                byte[] bytes = Files.readAllBytes(file);
+                bytes[bytes.length / 2] ^= 1;
+                Files.write(file, bytes);
+            }
+        }
+        assertThat(damaged.restore(dir.resolve("half"), "--dry-run")).contains("is damaged");
+        assertThat(damaged.restore(dir.resolve("half"))).contains("is damaged");
+        assertThatThrownBy(() -> BrokerFixture.start(dir.resolve("half"))).hasMessageContaining("has not finished");
+    }
+
+    private ListOffsetsResult.ListOffsetsResultInfo offset(TopicPartition partition, OffsetSpec which)
+            throws Exception {
+        return admin.listOffsets(Map.of(partition, which))
+                .partitionResult(partition)
+                .get();
+    }
+
+    private static List<Long> producerIds(Admin admin, TopicPartition partition) throws Exception {
+        return admin.describeProducers(List.of(partition)).partitionResult(partition).get().activeProducers().stream()
+                .map(it -> it.producerId())
+                .sorted()
+                .toList();
+    }
+
+    private static List<Path> files(Path root) throws IOException {
+        try (Stream<Path> all = Files.walk(root)) {
+            return all.filter(Files::isRegularFile).toList();
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        for (Path file : files(from)) {
+            Path target = to.resolve(from.relativize(file));
+            Files.createDirectories(target.getParent());
+            Files.copy(file, target);
+        }
+    }
+}

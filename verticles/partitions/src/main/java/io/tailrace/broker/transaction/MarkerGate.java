@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.transaction;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds back the markers of this node's transactions for a moment, so that a backup can see each transaction with all of its markers or with
+ * none. Producers still get their responses to EndTxn. Safe from any thread.
+ */
+public final class MarkerGate {
+
+    /** A hold ends by itself after this time. */
+    private static final long MAX_HOLD_MS = 2_000;
+
+    /** Markers that take longer are stuck: a hold would only stop the other transactions too. */
+    private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private record Hold(long id, long timerId, Promise<Void> quiet, List<Runnable> waiting) {}
+
+    /** One transaction with markers under way; compared by identity. */
+    private static final class Writing {
+        final long sinceNs = System.nanoTime();
+    }
+
+    private final Vertx vertx;
+    private final Set<Writing> underWay = new LinkedHashSet<>();
+    private @Nullable Hold hold;
+
+    public MarkerGate(Vertx vertx) {
+        this.vertx = vertx;
+    }
+
+    /** Writes the markers of one transaction on the calling context: now, or when the hold ends. */
+    <T> Future<T> pass(Supplier<Future<T>> markers) {
+        Writing now;
+        synchronized (this) {
+            if (hold != null) {
+                Context caller = vertx.getOrCreateContext();
+                Promise<T> written = Promise.promise();
+                hold.waiting().add(() -> {
+                    Writing later = begin();
+                    caller.runOnContext(released -> write(later, markers).onComplete(written));
+                });
+                return written.future();
+            }
+            now = begin();
+        }
+        return write(now, markers);
+    }
+
+    private synchronized Writing begin() {
+        Writing writing = new Writing();
+        underWay.add(writing);
+        return writing;
+    }
+
+    private <T> Future<T> write(Writing writing, Supplier<Future<T>> markers) {
+        return markers.get().onComplete(any -> end(writing));
+    }
+
+    private synchronized void end(Writing writing) {
+        underWay.remove(writing);
+        if (hold != null && underWay.isEmpty()) {
+            hold.quiet().tryComplete();
+        }
+    }
+
+    /** Ends any earlier hold and begins this one. Completes, on any thread, when no markers are under way. */
+    public synchronized Future<Void> hold(long id) {
+        if (hold != null) {
+            release(hold.id());
+        }
+        if (!underWay.isEmpty() && System.nanoTime() - underWay.iterator().next().sinceNs > STUCK_NS) {
+            return Future.failedFuture("a transaction cannot write its markers");
+        }
+        Promise<Void> quiet = Promise.promise();
+        hold = new Hold(id, vertx.setTimer(MAX_HOLD_MS, late -> release(id)), quiet, new ArrayList<>());
+        if (underWay.isEmpty()) {
+            quiet.complete();
+        }
+        return quiet.future();
+    }
+
+    /** Ends a hold; returns false if it has ended already. */
+    public synchronized boolean release(long id) {
+        Hold ending = hold;
+        if (ending == null || ending.id() != id) {
+            return false;
+        }
+        hold = null;
+        vertx.cancelTimer(ending.timerId());
+        ending.waiting().forEach(Runnable::run);
+        ending.quiet().tryFail("transactions did not finish their markers within " + MAX_HOLD_MS + " ms");
+        return true;
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker;
+
+import io.tailrace.broker.backup.restore.RestoreNote;
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.log.LogDirectories;
+import io.tailrace.log.disk.RealDisk;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** What is known of the disks before anything runs; they are this node's until the locks are closed. */
+record NodeStorage(
+        DirectoryLocks locks,
+        List<MetaProperties> claimed,
+        LogDirectories directories,
+        DiskSpace space,
+        List<MetadataRecord> restored) {
+
+    static NodeStorage open(BrokerConfig config, Optional<String> clusterId) throws Exception {
+        List<Path> dirs = config.storage().dirs();
+        DirectoryLocks locks = DirectoryLocks.take(dirs);
+        try {
+            List<MetadataRecord> restored = RestoreNote.read(config.metadata().dir());
+            boolean isNew = clusterId.isEmpty() && MetaProperties.find(dirs).isEmpty();
+            List<MetaProperties> claimed = MetaProperties.claim(
+                    dirs, config.node().id(), isNew ? config.metadata().clusterId() : clusterId);
+            DiskSpace space = new DiskSpace(config.storage());
+            space.look();
+            return new NodeStorage(
+                    locks, claimed, LogDirectories.open(new RealDisk(space::seen), dirs), space, restored);
+        } catch (Exception refused) {
+            locks.close();
+            throw refused;
+        }
+    }
+}

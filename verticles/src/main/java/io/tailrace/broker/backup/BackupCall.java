@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.format.Extent;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.PartitionKey;
+import java.util.List;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What nodes ask each other for a backup, and the responses. Only nodes with {@code backup.to} receive these. */
+sealed interface BackupCall {
+
+    /** Returns when the node's transaction coordinators have loaded their state, with {@link Confirmed}. */
+    record AwaitCoordinators(long imageVersion) implements BackupCall {}
+
+    /** Returns {@link Confirmed} when no transaction of the node has only some of its markers. No more markers are written until the release. */
+    record HoldMarkers(long hold) implements BackupCall {}
+
+    /** Returns {@link Confirmed} if the hold has lasted until now. */
+    record ReleaseMarkers(long hold) implements BackupCall {}
+
+    /** Returns {@link FoundOffsets}: the high watermarks, or the log starts, of partitions that the node leads. */
+    record FindOffsets(long imageVersion, List<ListOffsets.Part> parts) implements BackupCall {}
+
+    /** In the order of the request. */
+    record FoundOffsets(List<Long> offsets) implements BackupCall {}
+
+    /**
+     * Uploads ranges of partitions that the node leads, in order, and returns {@link Uploaded}.
+     *
+     * @param timeMs for the names of the objects
+     * @param budgetMs after this time the node begins no further read
+     */
+    record UploadRanges(String folder, long timeMs, long budgetMs, List<Wanted> ranges) implements BackupCall {}
+
+    /**
+     * @param lastEpoch of the batch before {@code from}, to detect a truncation; or -1
+     * @param lifetime only ranges with the same text share an object, so that records that stay do not keep those that expire
+     */
+    record Wanted(PartitionKey partition, int leaderEpoch, long from, int lastEpoch, long to, String lifetime) {}
+
+    /**
+     * @param ranges results for the first ranges of the request
+     * @param failure why the node stopped early; empty if it did not, or if only the budget ended
+     */
+    record Uploaded(List<Reached> ranges, String failure) implements BackupCall {}
+
+    /**
+     * @param error OFFSET_OUT_OF_RANGE if the log does not continue what the store has
+     * @param extents from the start of the range, without gaps; they may end before the range does
+     * @param compactedAt the highest high watermark at which batches with missing records were read; -1 if there were none
+     */
+    record Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt) {}
+
+    /** The controller sends this to all nodes after each attempt. */
+    record CurrentState(BackupState state) implements BackupCall {}
+
+    record Confirmed() implements BackupCall {}
+
+    record Declined(String reason) implements BackupCall {}
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.BackupCall.Confirmed;
+import io.tailrace.broker.backup.BackupCall.Declined;
+import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.bus.Receivers;
+import io.tailrace.broker.bus.RecordCodec;
+import io.tailrace.broker.bus.ShardSplit;
+import io.tailrace.broker.nodes.AwaitedNodes;
+import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.TransactionReply;
+import io.tailrace.cluster.transaction.TransactionRequest;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.eventbus.DeliveryOptions;
+import io.vertx.core.eventbus.Message;
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The backup on one node: answers the controller's {@link BackupCall}s, and has a {@link BackupLoop} for when it is the controller itself. */
+public final class BackupVerticle extends VerticleBase {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackupVerticle.class);
+
+    private static final String CODEC = "tailrace.backup";
+    private static final long IMAGE_PAUSE_MS = 5;
+    private static final int IMAGE_TRIES = 200;
+    private static final int PARTITIONS_PER_MESSAGE = 1_000;
+
+    private final BackupRules rules;
+    private final BackupPorts ports;
+    private final AwaitedNodes awaited;
+    private final Deadlines deadlines = new Deadlines();
+    private final SecureRandom random = new SecureRandom();
+    private final ShardLogs logs;
+    private final ExecutorService uploader = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("tailrace-backup-upload").daemon().factory());
+
+    private final AtomicBoolean uploading = new AtomicBoolean();
+    private volatile boolean stopped;
+    private volatile BackupState state = BackupState.STARTING;
+    private Runnable closing = () -> {};
+
+    public BackupVerticle(BackupRules rules, BackupPorts ports) {
+        this.rules = rules;
+        this.ports = ports;
+        this.awaited = new AwaitedNodes(ports.metadata());
+        this.logs = new ShardLogs(ports.bus());
+    }
+
+    /** As the controller has reported it last. From any thread. */
+    public BackupState state() {
+        return state;
+    }
+
+    @Override
+    public Future<?> start() {
+        vertx.eventBus().registerCodec(new RecordCodec<>(BackupCall.class, CODEC));
+        return vertx.executeBlocking(() -> rules.address().open(vertx, rules.timeoutMs(), ports.spool()))
+                .compose(store -> {
+                    FolderKeeper folders = new FolderKeeper(store, rules.secret());
+                    BackupLoop loop =
+                            new BackupLoop(rules, ports, folders, this::ask, deadlines, this::state, this::publish);
+                    closing = () -> {
+                        loop.stop();
+                        store.close();
+                    };
+                    return vertx.eventBus()
+                            .<BackupCall>consumer(
+                                    Addresses.backup(ports.nodeId()),
+                                    Receivers.thatAnswer(message -> answer(message.body(), folders)
+                                            .otherwise(failure -> new Declined(Deadlines.reason(failure)))
+                                            .onSuccess(response -> message.reply(response, options()))))
+                            .completion()
+                            .onSuccess(listening -> loop.start());
+                });
+    }
+
+    @Override
+    public Future<?> stop() {
+        stopped = true;
+        closing.run();
+        deadlines.close();
+        uploader.shutdown();
+        return Future.succeededFuture();
+    }
+
+    private Future<BackupCall> answer(BackupCall call, FolderKeeper folders) {
+        return switch (call) {
+            case BackupCall.AwaitCoordinators it ->
+                awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> askCoordinators());
+            case BackupCall.HoldMarkers it -> ports.markers().hold(it.hold()).map(new Confirmed());
+            case BackupCall.ReleaseMarkers it ->
+                Future.succeededFuture(
+                        ports.markers().release(it.hold())
+                                ? new Confirmed()
+                                : new Declined("finding the ends of all partitions took too long"));
+            case BackupCall.FindOffsets it ->
+                awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> findOffsets(it.parts()));
+            case BackupCall.UploadRanges it -> upload(it, folders);
+            case BackupCall.CurrentState it -> {
+                state = it.state();
+                yield Future.succeededFuture(new Confirmed());
+            }
+            default -> Future.failedFuture("a response came in place of a call");
+        };
+    }
+
+    private Future<?> awaitImage(long version, int triesLeft) {
+        if (ports.metadata().image().version() >= version) {
+            return Future.succeededFuture();
+        }
+        return triesLeft == 0
+                ? Future.failedFuture("its metadata is behind")
+                : vertx.timer(IMAGE_PAUSE_MS).compose(later -> awaitImage(version, triesLeft - 1));
+    }
+
+    /** A coordinator that answers has begun the markers that its predecessor left unfinished. */
+    private Future<BackupCall> askCoordinators() {
+        return ports.transactions()
+                .askAll(new TransactionRequest.Describe(""))
+                .map(replies -> replies.stream().allMatch(TransactionReply.Answered.class::isInstance)
+                        ? new Confirmed()
+                        : new Declined("a transaction coordinator is not available"));
+    }
+
+    private Future<BackupCall> findOffsets(List<ListOffsets.Part> parts) {
+        ListOffsets.Result[] results = new ListOffsets.Result[parts.size()];
+        ShardSplit<ListOffsets.Part, Integer> split = new ShardSplit<>(ports.bus(), PARTITIONS_PER_MESSAGE);
+        for (int i = 0; i < results.length; i++) {
+            split.add(parts.get(i).partition(), parts.get(i), i);
+        }
+        return split.ask(
+                        some -> new ListOffsets(Isolation.READ_UNCOMMITTED, some),
+                        ListOffsets.Reply::results,
+                        (place, result) -> results[place] = result,
+                        (place, error) -> results[place] = ListOffsets.Result.refused(error))
+                .map(all -> found(parts, List.of(results)));
+    }
+
+    private BackupCall found(List<ListOffsets.Part> parts, List<ListOffsets.Result> results) {
+        for (int i = 0; i < parts.size(); i++) {
+            if (results.get(i).error() != Errors.NONE) {
+                return new Declined(parts.get(i).partition().topicPartition() + " is not available: "
+                        + results.get(i).error());
+            }
+        }
+        return ports.inTouch().getAsBoolean()
+                ? new BackupCall.FoundOffsets(
+                        results.stream().map(ListOffsets.Result::offset).toList())
+                : new Declined("it has no contact with the controller");
+    }
+
+    private Future<BackupCall> upload(BackupCall.UploadRanges request, FolderKeeper folders) {
+        if (!uploading.compareAndSet(false, true)) {
+            return Future.failedFuture("it still works on an earlier upload");
+        }
+        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.budgetMs());
+        BooleanSupplier hasTime = () -> !stopped && System.nanoTime() - endNs < 0;
+        Supplier<BackupCall> work = () -> {
+            try {
+                return new ExtentCopier(
+                                folders.named(request.folder()), logs, random, hasTime, ExtentCopier.OBJECT_BYTES)
+                        .copy(request);
+            } catch (IOException failed) {
+                return new Declined(Deadlines.reason(failed));
+            } finally {
+                uploading.set(false);
+            }
+        };
+        return Future.fromCompletionStage(CompletableFuture.supplyAsync(work, uploader), context);
+    }
+
+    private void publish(BackupState changed) {
+        state = changed;
+        context.runOnContext(now -> ports.metadata().image().brokers().values().stream()
+                .filter(node -> !node.fenced() && node.id() != ports.nodeId())
+                .forEach(node -> send(node.id(), new BackupCall.CurrentState(changed), rules.timeoutMs())
+                        .onFailure(lost -> LOG.debug("node {} did not get the state of the backup", node.id(), lost))));
+    }
+
+    /** As {@link BackupNodes#ask}. */
+    private Map<Integer, BackupCall> ask(Map<Integer, ? extends BackupCall> calls, long timeoutMs) {
+        Map<Integer, Promise<BackupCall>> pending = new TreeMap<>();
+        calls.forEach((node, call) -> {
+            Promise<BackupCall> response = Promise.promise();
+            pending.put(node, response);
+            context.runOnContext(now -> send(node, call, timeoutMs).onComplete(response));
+        });
+        Map<Integer, BackupCall> responses = new TreeMap<>();
+        pending.forEach((node, response) -> {
+            try {
+                responses.put(node, deadlines.await(response.future().toCompletionStage(), timeoutMs, "the call"));
+            } catch (IOException failed) {
+                boolean isDeaf =
+                        failed.getCause() instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
+                responses.put(
+                        node, new Declined(isDeaf ? "it is starting, or has no backup.to" : Deadlines.reason(failed)));
+            }
+        });
+        return responses;
+    }
+
+    private Future<BackupCall> send(int node, BackupCall call, long timeoutMs) {
+        if (stopped) {
+            return Future.failedFuture("this node stops");
+        }
+        Future<BackupCall> response = vertx.eventBus()
+                .<BackupCall>request(Addresses.backup(node), call, options().setSendTimeout(timeoutMs))
+                .map(Message::body);
+        return awaited.await(node, response, Promise.promise());
+    }
+
+    private static DeliveryOptions options() {
+        return new DeliveryOptions().setCodecName(CODEC);
+    }
+}

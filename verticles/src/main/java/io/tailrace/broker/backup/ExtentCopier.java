@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.BackupCall.Reached;
+import io.tailrace.broker.backup.BackupCall.UploadRanges;
+import io.tailrace.broker.backup.BackupCall.Uploaded;
+import io.tailrace.broker.backup.BackupCall.Wanted;
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.Extent;
+import io.tailrace.broker.backup.format.ObjectId;
+import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.backup.store.EncryptedUpload;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.protocol.record.BatchChecks;
+import io.tailrace.protocol.record.BatchVerdict;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out one {@link UploadRanges}: reads batches from the logs of this node, checks them, and packs them into data objects. It reports
+ * only extents in finished objects, and remembers nothing afterwards.
+ */
+final class ExtentCopier {
+
+    /** An object ends with the read that passes this size, so it has 64 MiB at most unless a batch is large. */
+    static final int OBJECT_BYTES = 62 << 20;
+
+    private static final int READ_BYTES = 1 << 20;
+
+    private final BackupFolder folder;
+    private final LeaderLogs logs;
+    private final RandomGenerator random;
+    private final BooleanSupplier hasTime;
+    private final int objectBytes;
+    private final RecordBatchView batch = new RecordBatchView();
+
+    private final List<Reached> results = new ArrayList<>();
+    private List<Reached> durable = List.of();
+    private @Nullable OpenObject open;
+
+    private record OpenObject(ObjectId id, String lifetime, EncryptedUpload upload) {}
+
+    ExtentCopier(
+            BackupFolder folder, LeaderLogs logs, RandomGenerator random, BooleanSupplier hasTime, int objectBytes) {
+        this.folder = folder;
+        this.logs = logs;
+        this.random = random;
+        this.hasTime = hasTime;
+        this.objectBytes = objectBytes;
+    }
+
+    Uploaded copy(UploadRanges request) {
+        try {
+            for (Wanted range : request.ranges()) {
+                if (!copy(range, request.timeMs())) {
+                    break;
+                }
+            }
+            finishObject();
+            return new Uploaded(durable, "");
+        } catch (IOException failed) {
+            return new Uploaded(durable, Deadlines.reason(failed));
+        } finally {
+            if (open != null) {
+                open.upload().close();
+            }
+        }
+    }
+
+    /** Returns whether there is time for the next range. */
+    private boolean copy(Wanted range, long timeMs) throws IOException {
+        if (open != null && !open.lifetime().equals(range.lifetime())) {
+            finishObject();
+        }
+        Reached reached = new Reached(Errors.NONE, List.of(), range.lastEpoch(), -1);
+        int place = results.size();
+        results.add(reached);
+        boolean goesOn;
+        do {
+            reached = copyNext(range, reached, timeMs);
+            results.set(place, reached);
+            if (open != null && open.upload().position() >= objectBytes) {
+                finishObject();
+            }
+            goesOn = hasTime.getAsBoolean();
+        } while (goesOn && reached.error() == Errors.NONE && end(range, reached) < range.to());
+        return goesOn;
+    }
+
+    private static long end(Wanted range, Reached reached) {
+        return reached.extents().isEmpty()
+                ? range.from()
+                : reached.extents().getLast().to();
+    }
+
+    private Reached copyNext(Wanted range, Reached before, long timeMs) throws IOException {
+        long from = end(range, before);
+        int maxBytes = from < range.to() ? READ_BYTES : Read.Part.HELD_BACK;
+        LeaderLogs.Fetched read =
+                logs.read(new Read.Part(range.partition(), from, maxBytes, range.leaderEpoch(), before.lastEpoch()));
+        if (read.error() != Errors.NONE || from >= range.to()) {
+            return new Reached(read.error(), before.extents(), before.lastEpoch(), before.compactedAt());
+        }
+        ByteBuffer wanted = read.batches().duplicate().limit(read.batches().position());
+        long next = from;
+        int epoch = before.lastEpoch();
+        boolean isCompacted = false;
+        batch.over(read.batches());
+        while (batch.next() && batch.baseOffset() < range.to()) {
+            if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.nextOffset() <= next) {
+                return new Reached(Errors.CORRUPT_MESSAGE, before.extents(), before.lastEpoch(), before.compactedAt());
+            }
+            isCompacted |= batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta();
+            next = batch.nextOffset();
+            epoch = batch.partitionLeaderEpoch();
+            wanted.limit(batch.nextPosition());
+        }
+        if (!wanted.hasRemaining()) {
+            next = range.to(); // compaction has removed the rest of the range
+            isCompacted = true;
+        }
+        List<Extent> extents = joined(before.extents(), write(wanted, range.lifetime(), timeMs, from, next));
+        return new Reached(Errors.NONE, extents, epoch, isCompacted ? read.highWatermark() : before.compactedAt());
+    }
+
+    private Extent write(ByteBuffer batches, String lifetime, long timeMs, long from, long to) throws IOException {
+        OpenObject object = open;
+        if (object == null) {
+            ObjectId id = new ObjectId(timeMs, random.nextLong());
+            object = new OpenObject(id, lifetime, folder.create(BackupFolder.DATA, id.leaf()));
+            open = object;
+            object.upload().write(ByteBuffer.allocate(1)); // the kind of content: 0 is record batches
+        }
+        Extent extent = new Extent(object.id(), (int) object.upload().position(), batches.remaining(), from, to, 0);
+        object.upload().write(batches);
+        return extent;
+    }
+
+    private static List<Extent> joined(List<Extent> extents, Extent next) {
+        List<Extent> all = new ArrayList<>(extents);
+        if (!all.isEmpty() && all.getLast().object().equals(next.object())) {
+            Extent last = all.removeLast();
+            all.add(new Extent(last.object(), last.position(), last.bytes() + next.bytes(), last.from(), next.to(), 0));
+        } else {
+            all.add(next);
+        }
+        return all;
+    }
+
+    private void finishObject() throws IOException {
+        OpenObject object = open;
+        if (object != null) {
+            object.upload().finish();
+            object.upload().close();
+            open = null;
+        }
+        durable = List.copyOf(results);
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.store.ObjectStore;
+import java.io.IOException;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The folder that this node writes to. Derives its key once, because that is slow. Safe from any thread that may block. */
+final class FolderKeeper {
+
+    private static final Pattern ID = Pattern.compile("[0-9a-z]{1,64}");
+
+    private final ObjectStore store;
+    private final String secret;
+    private @Nullable BackupFolder known;
+
+    FolderKeeper(ObjectStore store, String secret) {
+        this.store = store;
+        this.secret = secret;
+    }
+
+    synchronized BackupFolder withId(String id) throws IOException {
+        if (!ID.matcher(id).matches()) {
+            throw new IOException(
+                    "the setting " + BackupFolder.ID_SETTING + " is invalid; delete it to begin a new backup");
+        }
+        if (known == null || !known.name().startsWith(id + "-")) {
+            known = BackupFolder.of(store, id, secret);
+        }
+        return known;
+    }
+
+    /** The folder that the controller names. */
+    BackupFolder named(String name) throws IOException {
+        BackupFolder folder = withId(name.substring(0, Math.max(0, name.indexOf('-'))));
+        if (!folder.name().equals(name)) {
+            throw new IOException("its backup.secret differs from the controller's");
+        }
+        return folder;
+    }
+}

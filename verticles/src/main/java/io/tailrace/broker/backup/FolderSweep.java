@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.Catalog;
+import io.tailrace.broker.backup.format.ObjectId;
+import io.tailrace.broker.backup.format.PointName;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Deletes the points that {@link PointRetention} gives up, and then the objects that no remaining point needs. It compares the store with the
+ * catalogs, so it also finds what failed requests have left behind. May run beside a {@link BackupRun}.
+ *
+ * <p>Within a run, an old object that has left the catalog never returns. So the oldest catalog of each run lists all old objects that are needed.
+ */
+final class FolderSweep {
+
+    private static final Pattern TIME = Pattern.compile("([0-9a-f]{12})-.*");
+
+    /** The rest is left to the next sweep. */
+    private static final int MAX_DELETIONS = 100_000;
+
+    private final BackupFolder folder;
+    private final long retentionMs;
+
+    FolderSweep(BackupFolder folder, long retentionMs) {
+        this.folder = folder;
+        this.retentionMs = retentionMs;
+    }
+
+    /**
+     * @param current a catalog that the running backup has just written
+     * @return the objects of that catalog that the store does not have
+     */
+    Set<ObjectId> sweep(Catalog current, long nowMs) throws IOException {
+        List<PointName> all = folder.points();
+        List<PointName> kept = PointRetention.kept(all, nowMs, retentionMs);
+        Set<PointName> staying = Set.copyOf(kept);
+        for (PointName point : all) {
+            if (!staying.contains(point)) {
+                folder.delete(BackupFolder.POINTS, point.leaf());
+            }
+        }
+        if (kept.isEmpty()) {
+            return Set.of();
+        }
+        // A younger catalog may still be on its way to the store.
+        long arrivedMs = Math.min(kept.getLast().timeMs(), nowMs - Math.min(retentionMs, PointRetention.HOUR_MS));
+        delete(BackupFolder.POINTS, arrivedMs, leaf -> PointName.parse(leaf).isPresent());
+        Set<String> bases = kept.stream().map(it -> it.base().leaf()).collect(Collectors.toSet());
+        delete(BackupFolder.BASES, arrivedMs, bases::contains);
+        return sweepData(kept, current, nowMs);
+    }
+
+    private Set<ObjectId> sweepData(List<PointName> kept, Catalog current, long nowMs) throws IOException {
+        Set<ObjectId> needed = current.objects();
+        long settledMs = 0;
+        if (kept.getFirst().isComplete() && kept.getFirst().timeMs() <= nowMs - retentionMs) {
+            settledMs = current.settledMs();
+            Set<Long> runs = new HashSet<>();
+            for (PointName point : kept) {
+                if (runs.add(point.run())) {
+                    Catalog oldest = folder.read(point);
+                    needed.addAll(oldest.objects());
+                    settledMs = Math.min(settledMs, oldest.settledMs());
+                }
+            }
+        }
+        Set<ObjectId> unseen = current.objects();
+        delete(BackupFolder.DATA, settledMs, leaf -> {
+            Optional<ObjectId> object = ObjectId.parse(leaf);
+            object.ifPresent(unseen::remove);
+            return object.filter(needed::contains).isPresent();
+        });
+        return unseen;
+    }
+
+    /** Deletes the objects from before a time that are not needed. Files with names of another form are not ours, and stay. */
+    private void delete(String kind, long beforeMs, Predicate<String> isNeeded) throws IOException {
+        List<String> garbage = new ArrayList<>();
+        folder.list(kind, leaf -> {
+            Matcher time = TIME.matcher(leaf);
+            if (!isNeeded.test(leaf)
+                    && time.matches()
+                    && HexFormat.fromHexDigitsToLong(time.group(1)) < beforeMs
+                    && garbage.size() < MAX_DELETIONS) {
+                garbage.add(leaf);
+            }
+        });
+        for (String leaf : garbage) {
+            folder.delete(kind, leaf);
+        }
+    }
+}

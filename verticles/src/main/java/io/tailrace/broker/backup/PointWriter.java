@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.Catalog;
+import io.tailrace.broker.backup.format.ObjectId;
+import io.tailrace.broker.backup.format.PointName;
+import io.tailrace.broker.backup.store.Deadlines;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+
+/** Writes the catalogs of one run, each as the changes since a base. A new base follows when the changes have cost as much as one. */
+final class PointWriter {
+
+    /** The store has lost what this run wrote, so the run cannot go on. */
+    static final class FolderLostException extends IOException {
+
+        private static final long serialVersionUID = 1L;
+
+        FolderLostException(NoSuchFileException cause) {
+            super("objects of the backup have disappeared: " + Deadlines.reason(cause), cause);
+        }
+    }
+
+    /** A request costs about as much as storing these bytes. */
+    private static final int REQUEST_BYTES = 16 << 10;
+
+    private final BackupFolder folder;
+    private final long run;
+
+    private Catalog newest;
+    private Catalog base = Catalog.EMPTY;
+    private long baseMs;
+    private long bytesUntilBase;
+
+    /** @param newest the last catalog of an earlier run */
+    PointWriter(BackupFolder folder, long run, Catalog newest) {
+        this.folder = folder;
+        this.run = run;
+        this.newest = newest;
+    }
+
+    Catalog newest() {
+        return newest;
+    }
+
+    /** @param timeMs greater than in any call before; the catalog is a complete point if this is its last point's time */
+    void write(Catalog catalog, long timeMs) throws IOException {
+        ObjectId id = new ObjectId(timeMs, run);
+        if (baseMs > 0) {
+            try {
+                folder.probe(BackupFolder.BASES, new ObjectId(baseMs, run));
+            } catch (NoSuchFileException gone) {
+                throw new FolderLostException(gone);
+            }
+        }
+        if (bytesUntilBase <= 0) {
+            byte[] whole = catalog.changesSince(Catalog.EMPTY);
+            folder.write(BackupFolder.BASES, id.leaf(), whole);
+            base = catalog;
+            baseMs = timeMs;
+            bytesUntilBase = (long) whole.length + REQUEST_BYTES;
+        }
+        boolean followsDeletion = !catalog.image()
+                .topicNames()
+                .keySet()
+                .containsAll(newest.image().topicNames().keySet());
+        PointName name = new PointName(id, baseMs, catalog.lastPointMs() == timeMs, followsDeletion);
+        byte[] changes = catalog.changesSince(base);
+        folder.write(BackupFolder.POINTS, name.leaf(), changes);
+        bytesUntilBase -= changes.length;
+        newest = catalog;
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.BackupCall.Reached;
+import io.tailrace.broker.backup.format.Extent;
+import io.tailrace.broker.backup.format.PartitionCopy;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A range of a partition that is in the store already, and is uploaded again between points.
+ *
+ * <p>Each point adds a small extent to a partition with little traffic, so 16 small ones of a level become one of the next. A compacted log is
+ * uploaded again when its copy has doubled, so that the copy does not grow for ever.
+ *
+ * @param level of the new extents; {@link Extent#FINAL} if the range is all of the log
+ * @param begunMs no object of the rewrite is older
+ * @param uploaded so far
+ */
+record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploaded) {
+
+    private static final int MERGED_AT_ONCE = 16;
+    private static final int EXTENTS_SEARCHED = 8 * MERGED_AT_ONCE;
+    private static final long SMALL_BYTES = 16 << 20;
+
+    /** @param slackBytes how much a compacted log's copy may grow in any case */
+    static Optional<Rewrite> due(PartitionCopy copy, boolean isCompacted, long slackBytes, long nowMs) {
+        if (isCompacted && copy.bytes() > 2 * copy.wholeBytes() + slackBytes) {
+            return Optional.of(new Rewrite(copy.start(), copy.end(), Extent.FINAL, nowMs, List.of()));
+        }
+        List<Extent> extents = copy.extents();
+        for (int first = Math.max(0, extents.size() - EXTENTS_SEARCHED);
+                first + MERGED_AT_ONCE <= extents.size();
+                first++) {
+            List<Extent> some = extents.subList(first, first + MERGED_AT_ONCE);
+            int level = some.getFirst().level();
+            if (level != Extent.FINAL
+                    && some.stream().allMatch(it -> it.level() == level)
+                    && some.stream().mapToLong(Extent::bytes).sum() < SMALL_BYTES) {
+                long from = Math.max(copy.start(), some.getFirst().from());
+                return Optional.of(new Rewrite(from, some.getLast().to(), level + 1, nowMs, List.of()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Where the upload goes on. */
+    long next() {
+        return uploaded.isEmpty() ? from : uploaded.getLast().to();
+    }
+
+    /**
+     * Whether the result must be discarded. A part of a log that was compacted meanwhile may lack the tombstones and markers for the records in
+     * the extents before it.
+     */
+    boolean isSpoiledBy(Reached reached) {
+        return level != Extent.FINAL && reached.compactedAt() >= 0;
+    }
+
+    Rewrite continued(Reached reached) {
+        Stream<Extent> more = reached.extents().stream().map(it -> it.atLevel(level));
+        return new Rewrite(
+                from, to, level, begunMs, Stream.concat(uploaded.stream(), more).toList());
+    }
+
+    /** The copy after this rewrite has reached its end. */
+    PartitionCopy finished(PartitionCopy copy) {
+        PartitionCopy changed = copy.replacing(uploaded);
+        return level == Extent.FINAL ? changed.renewed() : changed;
+    }
+
+    /** The copy, with the range excluded from further merges. */
+    PartitionCopy abandoned(PartitionCopy copy) {
+        return copy.replacing(copy.extents().stream()
+                .filter(it -> it.to() > from && it.to() <= to)
+                .map(it -> it.atLevel(Extent.FINAL))
+                .toList());
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.format;
+
+import io.tailrace.broker.bus.RecordWire;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataFormatException;
+import io.tailrace.cluster.metadata.codec.ImageSnapshot;
+import io.vertx.core.buffer.Buffer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+
+/**
+ * A cluster at one moment: its metadata, and where the records of its partitions are in the store.
+ *
+ * @param copies a partition without one never had a record
+ * @param lastPointMs the time of the newest complete point, this one included; 0 if there is none
+ * @param settledMs of the objects before this time, later catalogs of the same run list only those that this one lists
+ */
+public record Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copies, long lastPointMs, long settledMs) {
+
+    /** Before the first backup. */
+    public static final Catalog EMPTY = new Catalog(ClusterImage.empty(""), Map.of(), 0, 0);
+
+    private static final int FORMAT = 1;
+
+    /** @param image a metadata snapshot; empty if it is that of the base */
+    private record Stored(
+            int format, ByteBuffer image, List<PartitionCopy> changed, long lastPointMs, long settledMs) {}
+
+    public Catalog {
+        copies = Map.copyOf(copies);
+    }
+
+    /** The size of all records. */
+    public long bytes() {
+        return copies.values().stream().mapToLong(PartitionCopy::bytes).sum();
+    }
+
+    /** The data objects that a restore reads. */
+    public Set<ObjectId> objects() {
+        return copies.values().stream()
+                .flatMap(copy -> copy.extents().stream())
+                .map(Extent::object)
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** The differences to an earlier catalog. A partition's copy may disappear only with its topic. */
+    @SuppressWarnings("ReferenceEquality") // what did not change is the same object
+    public byte[] changesSince(Catalog base) throws IOException {
+        List<PartitionCopy> changed = new ArrayList<>();
+        copies.forEach((partition, copy) -> {
+            PartitionCopy before = base.copies.get(partition);
+            if (copy != before) {
+                changed.add(copy.changesSince(before));
+            }
+        });
+        byte[] snapshot = image.version() == base.image.version() ? new byte[0] : ImageSnapshot.encode(image);
+        Buffer plain = Buffer.buffer();
+        RecordWire.write(
+                Stored.class, new Stored(FORMAT, ByteBuffer.wrap(snapshot), changed, lastPointMs, settledMs), plain);
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(packed)) {
+            out.write(plain.getBytes());
+        }
+        return packed.toByteArray();
+    }
+
+    /** This catalog with the result of {@link #changesSince} applied. */
+    Catalog withChanges(InputStream changes) throws IOException {
+        Stored stored;
+        try (InputStream in = new InflaterInputStream(changes)) {
+            stored = RecordWire.read(Stored.class, Buffer.buffer(in.readAllBytes()), 0);
+        }
+        if (stored.format() != FORMAT) {
+            throw new IOException("the backup has format " + stored.format() + "; use a newer release of Tailrace");
+        }
+        ClusterImage later = stored.image().hasRemaining() ? decode(stored.image()) : image;
+        Map<PartitionKey, PartitionCopy> all = new HashMap<>(copies);
+        all.keySet().removeIf(partition -> later.topic(partition.topicId()).isEmpty());
+        for (PartitionCopy change : stored.changed()) {
+            PartitionKey partition =
+                    PartitionKey.of(later.topic(change.topicId()).orElseThrow(), change.partition());
+            all.put(partition, change.appliedTo(copies.get(partition)));
+        }
+        return new Catalog(later, all, stored.lastPointMs(), stored.settledMs());
+    }
+
+    private static ClusterImage decode(ByteBuffer snapshot) throws IOException {
+        byte[] bytes = new byte[snapshot.remaining()];
+        snapshot.get(bytes);
+        try {
+            return ImageSnapshot.decode(bytes);
+        } catch (MetadataFormatException newer) {
+            throw new IOException("the backup is of a newer release of Tailrace: " + newer.getMessage(), newer);
+        }
+    }
+}

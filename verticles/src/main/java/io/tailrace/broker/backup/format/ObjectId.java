@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.format;
+
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The name of a data object or of a base.
+ *
+ * @param timeMs the controller's time when it asked for the object
+ * @param random makes the name unique
+ */
+public record ObjectId(long timeMs, long random) {
+
+    private static final Pattern LEAF = Pattern.compile("([0-9a-f]{12})-([0-9a-f]{16})");
+
+    /** The name within its folder. */
+    public String leaf() {
+        return "%012x-%016x".formatted(timeMs, random);
+    }
+
+    /** Empty for any other name, such as that of an unfinished upload. */
+    public static Optional<ObjectId> parse(String leaf) {
+        Matcher parts = LEAF.matcher(leaf);
+        return parts.matches()
+                ? Optional.of(new ObjectId(
+                        HexFormat.fromHexDigitsToLong(parts.group(1)), HexFormat.fromHexDigitsToLong(parts.group(2))))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.format;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the store has of one partition: extents without gaps from the log's start to {@code end}.
+ *
+ * @param start the log start offset; it may lie inside the first extent
+ * @param lastEpoch the leader epoch of the last batch, or -1
+ * @param checkedEpoch the epoch of the last leader that was seen to have these batches, or -1
+ * @param begunMs when this copy began from nothing
+ * @param wholeBytes the size after the last time that all of the log was copied again
+ */
+public record PartitionCopy(
+        Uuid topicId,
+        int partition,
+        long start,
+        long end,
+        int lastEpoch,
+        int checkedEpoch,
+        long begunMs,
+        long wholeBytes,
+        List<Extent> extents) {
+
+    public static PartitionCopy empty(PartitionKey partition, long start, long nowMs) {
+        return new PartitionCopy(partition.topicId(), partition.partition(), start, start, -1, -1, nowMs, 0, List.of());
+    }
+
+    public long bytes() {
+        return extents.stream().mapToLong(Extent::bytes).sum();
+    }
+
+    /** Without the records below an offset, which is at most the end. */
+    public PartitionCopy startingAt(long offset) {
+        if (offset <= start) {
+            return this;
+        }
+        List<Extent> kept = extents.stream().filter(it -> it.to() > offset).toList();
+        return new PartitionCopy(topicId, partition, offset, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, kept);
+    }
+
+    /** With extents that continue it, read from the leader of that epoch. */
+    public PartitionCopy continued(List<Extent> more, int epochOfLastBatch, int leaderEpoch) {
+        List<Extent> all = Stream.concat(extents.stream(), more.stream()).toList();
+        long reached = more.isEmpty() ? end : more.getLast().to();
+        return new PartitionCopy(
+                topicId, partition, start, reached, epochOfLastBatch, leaderEpoch, begunMs, wholeBytes, all);
+    }
+
+    /** With these extents in place of those that they overlap. */
+    public PartitionCopy replacing(List<Extent> newer) {
+        return with(overlaid(extents, newer));
+    }
+
+    /** After all of the log was copied again. */
+    public PartitionCopy renewed() {
+        return new PartitionCopy(topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, bytes(), extents);
+    }
+
+    /** This copy with only the extents that an earlier state lacks. */
+    PartitionCopy changesSince(@Nullable PartitionCopy base) {
+        if (base == null || base.begunMs != begunMs) {
+            return this;
+        }
+        Set<Extent> known = new HashSet<>(base.extents);
+        return with(extents.stream().filter(it -> !known.contains(it)).toList());
+    }
+
+    /** The reverse of {@link #changesSince}. */
+    PartitionCopy appliedTo(@Nullable PartitionCopy base) {
+        return base == null || base.begunMs != begunMs ? this : with(overlaid(base.extents, extents));
+    }
+
+    private List<Extent> overlaid(List<Extent> older, List<Extent> newer) {
+        NavigableMap<Long, Extent> byOffset = new TreeMap<>();
+        newer.forEach(it -> byOffset.put(it.from(), it));
+        for (Extent old : older) {
+            Map.Entry<Long, Extent> before = byOffset.lowerEntry(old.to());
+            if (before == null || before.getValue().to() <= old.from()) {
+                byOffset.put(old.from(), old);
+            }
+        }
+        return byOffset.values().stream().filter(it -> it.to() > start).toList();
+    }
+
+    private PartitionCopy with(List<Extent> changed) {
+        return new PartitionCopy(topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, changed);
+    }
+}

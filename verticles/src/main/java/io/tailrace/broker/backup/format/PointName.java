@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.format;
+
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The name of a catalog in the store. It has all that is needed to choose a point, or to delete one, without reading it.
+ *
+ * @param id the time of the point, and the random number of the run that wrote it
+ * @param baseMs the time of the base that the point's changes apply to; the base is of the same run
+ * @param isComplete false if the catalog only saves the progress of a long copy, and cannot be restored
+ * @param followsDeletion whether a topic was deleted since the catalog before
+ */
+public record PointName(ObjectId id, long baseMs, boolean isComplete, boolean followsDeletion) {
+
+    /** Oldest first. */
+    public static final Comparator<PointName> ORDER =
+            Comparator.comparingLong(PointName::timeMs).thenComparingLong(PointName::run);
+
+    private static final Pattern LEAF = Pattern.compile("(.{29})-([0-9a-f]{12})(\\.deletion)?\\.(point|progress)");
+
+    public long timeMs() {
+        return id.timeMs();
+    }
+
+    public long run() {
+        return id.random();
+    }
+
+    public ObjectId base() {
+        return new ObjectId(baseMs, run());
+    }
+
+    /** The name within its folder. */
+    public String leaf() {
+        return "%s-%012x%s.%s"
+                .formatted(id.leaf(), baseMs, followsDeletion ? ".deletion" : "", isComplete ? "point" : "progress");
+    }
+
+    /** Empty for any other name. */
+    public static Optional<PointName> parse(String leaf) {
+        Matcher parts = LEAF.matcher(leaf);
+        if (!parts.matches()) {
+            return Optional.empty();
+        }
+        return ObjectId.parse(parts.group(1))
+                .map(id -> new PointName(
+                        id,
+                        HexFormat.fromHexDigitsToLong(parts.group(2)),
+                        parts.group(4).equals("point"),
+                        parts.group(3) != null));
+    }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What a backup consists of: data objects with record batches, and catalogs that list them. Start reading at {@link
+ * io.tailrace.broker.backup.format.BackupFolder}.
+ *
+ * <p>The records of this package are stored by their shape. Add components only at the end.
+ */
+@NullMarked
+package io.tailrace.broker.backup.format;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.restore;
+
+import static java.util.Objects.requireNonNull;
+
+import io.tailrace.broker.backup.format.PartitionCopy;
+import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.controller.CleanShutdown;
+import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.config.TopicConfigs;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.log.LogDirectories;
+import io.tailrace.log.disk.RealDisk;
+import io.tailrace.log.disk.StorageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Restores one node: writes its replicas and the new cluster's metadata into empty directories. The node must not be running. */
+public final class NodeRestore {
+
+    /** Partitions that are read at the same time. */
+    private static final int THREADS = 8;
+
+    /** @param bytes of the records that were read and checked */
+    public record Totals(int partitions, long bytes, int abortedTransactions) {}
+
+    /** @param layers the settings that topics inherit on this node */
+    public record Destination(int nodeId, List<Path> logDirs, Path metadataDir, ConfigLayers layers) {}
+
+    private interface PartitionWork {
+        /** Returns the number of transactions that were aborted. */
+        int restore(PartitionKey partition, PartitionCopy copy) throws IOException;
+    }
+
+    private interface ThreadWork {
+        void run(int number) throws IOException;
+    }
+
+    private final Queue<Map.Entry<PartitionKey, PartitionCopy>> waiting;
+    private final int partitions;
+    private final AtomicLong bytes = new AtomicLong();
+    private final AtomicInteger aborted = new AtomicInteger();
+
+    private NodeRestore(RestorePoint point, Predicate<PartitionKey> wanted) {
+        this.waiting = point.catalog().copies().entrySet().stream()
+                .filter(it -> wanted.test(it.getKey()))
+                .sorted(Comparator.comparingLong(it -> -it.getValue().bytes()))
+                .collect(Collectors.toCollection(ConcurrentLinkedQueue::new));
+        this.partitions = waiting.size();
+    }
+
+    /** Reads, decrypts and checks the records of these partitions, and writes nothing. */
+    public static Totals verify(RestorePoint point, Predicate<PartitionKey> wanted) throws IOException {
+        NodeRestore restore = new NodeRestore(point, wanted);
+        return restore.inParallel(number ->
+                restore.drain((partition, copy) -> RestoredBatches.read(point.folder(), copy, batches -> {})));
+    }
+
+    /** @param cluster from {@link RestoredCluster}; the node must be one of its nodes */
+    public static Totals restore(RestorePoint point, ClusterImage cluster, Destination to) throws IOException {
+        for (Path dir : Stream.concat(to.logDirs().stream(), Stream.of(to.metadataDir()))
+                .toList()) {
+            requireEmpty(dir);
+        }
+        RestoreNote.begin(to.metadataDir());
+        List<MetaProperties> claimed =
+                MetaProperties.claim(to.logDirs(), to.nodeId(), Optional.of(cluster.clusterId()));
+        LogDirectories directories = LogDirectories.open(new RealDisk(), to.logDirs());
+        NodeRestore restore = new NodeRestore(point, key -> cluster.partition(key.topic(), key.partition())
+                .filter(it -> it.replicas().contains(to.nodeId()))
+                .isPresent());
+        Totals totals = restore.inParallel(number -> {
+            try (LogWriter writer = new LogWriter(directories, number)) {
+                restore.drain((partition, copy) -> {
+                    Map<String, String> own = cluster.configs(ConfigTarget.topic(partition.topic()));
+                    return writer.write(point.folder(), partition, copy, TopicConfigs.logConfig(to.layers(), own));
+                });
+            }
+        });
+        CleanShutdown.leave(
+                to.metadataDir(),
+                requireNonNull(cluster.brokers().get(to.nodeId())).epoch(),
+                claimed.stream().map(MetaProperties::directoryId).toList());
+        RestoreNote.finish(to.metadataDir(), cluster);
+        return totals;
+    }
+
+    private static void requireEmpty(Path dir) throws IOException {
+        if (!Files.exists(dir)) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(dir)) {
+            if (files.map(file -> String.valueOf(file.getFileName()))
+                    .anyMatch(name -> !name.startsWith(".") && !name.equals("lost+found"))) {
+                throw new IOException(
+                        dir + " is not empty, and a restore overwrites nothing. Stop the node and move the"
+                                + " directory away, or set log.dirs to another one");
+            }
+        }
+    }
+
+    private void drain(PartitionWork work) throws IOException {
+        for (var next = waiting.poll(); next != null; next = waiting.poll()) {
+            try {
+                aborted.addAndGet(work.restore(next.getKey(), next.getValue()));
+                bytes.addAndGet(next.getValue().bytes());
+            } catch (IOException | StorageException failed) {
+                waiting.clear();
+                throw new IOException(next.getKey().topicPartition() + ": " + Deadlines.reason(failed), failed);
+            }
+        }
+    }
+
+    private Totals inParallel(ThreadWork work) throws IOException {
+        List<CompletableFuture<Void>> threads = new ArrayList<>();
+        try (ExecutorService pool = Executors.newFixedThreadPool(THREADS)) {
+            for (int i = 0; i < Math.min(THREADS, partitions); i++) {
+                int number = i;
+                threads.add(CompletableFuture.runAsync(
+                        () -> {
+                            try {
+                                work.run(number);
+                            } catch (IOException failed) {
+                                throw new UncheckedIOException(failed);
+                            }
+                        },
+                        pool));
+            }
+        }
+        try {
+            threads.forEach(CompletableFuture::join);
+        } catch (CompletionException failed) {
+            if (failed.getCause() instanceof UncheckedIOException io) {
+                throw requireNonNull(io.getCause());
+            }
+            throw failed;
+        }
+        return new Totals(partitions, bytes.get(), aborted.get());
+    }
+}

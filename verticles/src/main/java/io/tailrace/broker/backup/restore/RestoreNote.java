@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.restore;
+
+import io.tailrace.broker.quorum.SyncedFile;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.codec.ImageSnapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The file {@code restored.metadata} beside the metadata log. It is empty while a restore writes the logs. Then it has the metadata that the
+ * cluster begins with, until the node has joined that cluster.
+ */
+public final class RestoreNote {
+
+    private static final String FILE = "restored.metadata";
+
+    private RestoreNote() {}
+
+    static void begin(Path dir) throws IOException {
+        Files.createDirectories(dir);
+        SyncedFile.write(dir.resolve(FILE), new byte[0]);
+    }
+
+    static void finish(Path dir, ClusterImage image) throws IOException {
+        SyncedFile.write(dir.resolve(FILE), ImageSnapshot.encode(image));
+    }
+
+    /**
+     * The first records of the metadata log; none unless the node was just restored.
+     *
+     * @throws IOException if the restore has not finished
+     */
+    public static List<MetadataRecord> read(Path dir) throws IOException {
+        Path file = dir.resolve(FILE);
+        if (!Files.exists(file)) {
+            return List.of();
+        }
+        byte[] snapshot = Files.readAllBytes(file);
+        if (snapshot.length == 0) {
+            throw new IOException("The restore into " + dir
+                    + " has not finished. If it has failed, empty the data directories and run it again.");
+        }
+        return ImageSnapshot.records(ImageSnapshot.decode(snapshot));
+    }
+
+    /** The metadata log has the records now. */
+    public static void forget(Path dir) throws IOException {
+        Files.deleteIfExists(dir.resolve(FILE));
+    }
+}

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.store;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Objects in a bucket of an S3-compatible server, addressed by path. An object is one PUT, from a local file, so it needs little memory and
+ * leaves no parts behind. Reads, listings and deletions are retried; a PUT is not, because no name is written twice.
+ */
+final class S3Store implements ObjectStore {
+
+    private static final int ATTEMPTS = 4;
+    private static final long FIRST_PAUSE_MS = 200;
+    private static final int CHUNK_BYTES = 256 << 10;
+    private static final int MAX_XML_BYTES = 4 << 20;
+    private static final int MAX_CONNECTIONS = 16;
+
+    /** Below the idle timeouts of servers, so that no request goes out on a connection that is being closed. */
+    private static final int KEEP_ALIVE_S = 10;
+
+    private final Vertx vertx;
+    private final StoreAddress.InBucket address;
+    private final long timeoutMs;
+    private final Path spool;
+    private final HttpClient client;
+    private final Deadlines deadlines = new Deadlines();
+
+    S3Store(Vertx vertx, StoreAddress.InBucket address, long timeoutMs, Path spool) {
+        this.vertx = vertx;
+        this.address = address;
+        this.timeoutMs = timeoutMs;
+        this.spool = spool;
+        this.client = vertx.createHttpClient(
+                new HttpClientOptions().setKeepAliveTimeout(KEEP_ALIVE_S).setMaxChunkSize(CHUNK_BYTES),
+                new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
+    }
+
+    @Override
+    public Upload create(String name) throws IOException {
+        FileChannel file = FileChannel.open(
+                spool.resolve("backup-" + UUID.randomUUID() + ".tmp"),
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
+        return new Upload() {
+            @Override
+            public void write(byte[] bytes, int length) throws IOException {
+                ByteBuffer rest = ByteBuffer.wrap(bytes, 0, length);
+                while (rest.hasRemaining()) {
+                    file.write(rest);
+                }
+            }
+
+            @Override
+            public void finish() throws IOException {
+                Map<String, String> length = Map.of("content-length", Long.toString(file.size()));
+                require(exchange(request("PUT", name, Map.of(), length), file, MAX_XML_BYTES));
+            }
+
+            @Override
+            public void close() {
+                try {
+                    file.close();
+                } catch (IOException failed) {
+                    throw new UncheckedIOException(failed);
+                }
+            }
+        };
+    }
+
+    @Override
+    public byte[] read(String name, long position, int length) throws IOException {
+        Map<String, String> range = Map.of("range", "bytes=" + position + "-" + (position + length - 1));
+        S3Response response = retried(request("GET", name, Map.of(), range), Math.max(length, MAX_XML_BYTES));
+        if (response.status() == 416) {
+            return new byte[0];
+        }
+        if (isMissingObject(response)) {
+            throw new NoSuchFileException(address + name);
+        }
+        Buffer body = require(response).body();
+        if (body.length() > length || (response.status() != 206 && position > 0)) {
+            throw new IOException(address.endpoint() + " does not support ranges of objects");
+        }
+        return body.getBytes();
+    }
+
+    @Override
+    public void list(String folder, Consumer<String> leaves) throws IOException {
+        String prefix = address.prefix() + (folder.isEmpty() ? "" : folder + "/");
+        Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "delimiter", "/", "prefix", prefix));
+        while (true) {
+            Map<String, List<String>> page = require(retried(request("GET", "", query, Map.of()), MAX_XML_BYTES))
+                    .elements();
+            if (!page.containsKey("ListBucketResult")) {
+                throw new IOException(address.endpoint() + " does not list a bucket as an S3 server does");
+            }
+            Stream.of("Key", "Prefix")
+                    .flatMap(element -> page.getOrDefault(element, List.of()).stream())
+                    .filter(name -> name.startsWith(prefix) && name.length() > prefix.length())
+                    .forEach(name ->
+                            leaves.accept(name.substring(prefix.length()).replace("/", "")));
+            if (!page.getOrDefault("IsTruncated", List.of()).contains("true")) {
+                return;
+            }
+            String token = String.join("", page.getOrDefault("NextContinuationToken", List.of()));
+            if (token.isEmpty() || token.equals(query.put("continuation-token", token))) {
+                throw new IOException(address.endpoint() + " does not continue the listing of " + address);
+            }
+        }
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+        S3Response response = retried(request("DELETE", name, Map.of(), Map.of()), MAX_XML_BYTES);
+        if (!isMissingObject(response)) {
+            require(response);
+        }
+    }
+
+    private static boolean isMissingObject(S3Response response) {
+        return response.status() == 404 && response.error().contains("NoSuchKey");
+    }
+
+    private S3Response require(S3Response response) throws IOException {
+        if (!response.isOk()) {
+            throw new IOException(address + ": " + address.endpoint() + " returned " + response.error());
+        }
+        return response;
+    }
+
+    /** @param name empty for the bucket itself */
+    private S3Signature.Unsigned request(
+            String method, String name, Map<String, String> query, Map<String, String> headers) {
+        String key = name.isEmpty() ? "" : "/" + address.prefix() + name;
+        String path = "/" + S3Signature.encode(address.bucket() + key).replace("%2F", "/");
+        Map<String, String> all = new HashMap<>(headers);
+        all.put("host", address.endpoint().getRawAuthority());
+        return new S3Signature.Unsigned(
+                method, path, query, all, method.equals("PUT") ? S3Signature.UNSIGNED : S3Signature.EMPTY);
+    }
+
+    private S3Response retried(S3Signature.Unsigned request, int maxBytes) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                S3Response response = exchange(request, null, maxBytes);
+                if (!response.isTransient() || attempt == ATTEMPTS) {
+                    return response;
+                }
+            } catch (IOException failed) {
+                if (attempt == ATTEMPTS) {
+                    throw failed;
+                }
+            }
+            long pauseMs = 1 + ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt);
+            deadlines.await(vertx.timer(pauseMs).toCompletionStage(), pauseMs + timeoutMs, "a timer");
+        }
+    }
+
+    private S3Response exchange(S3Signature.Unsigned unsigned, @Nullable FileChannel body, int maxBytes)
+            throws IOException {
+        String query = unsigned.query().isEmpty() ? "" : "?" + unsigned.queryText();
+        RequestOptions options = new RequestOptions()
+                .setMethod(HttpMethod.valueOf(unsigned.method()))
+                .setAbsoluteURI(address.endpoint() + unsigned.path() + query)
+                .setConnectTimeout(timeoutMs);
+        S3Signature.sign(unsigned, address.login().get(), address.region(), Instant.now())
+                .forEach(options::putHeader);
+        Future<HttpClientRequest> connecting = client.request(options);
+        boolean isDone = false;
+        try {
+            HttpClientRequest request = await(connecting);
+            request.exceptionHandler(reportedByTheResponse -> {});
+            Future<S3Response> response = request.response().compose(head -> whole(head, maxBytes));
+            isDone = send(request, body, response);
+            return await(response.onFailure(cut -> request.reset()));
+        } catch (IOException failed) {
+            isDone = false;
+            throw failed;
+        } finally {
+            if (!isDone) {
+                connecting.onSuccess(request -> request.connection().close());
+            }
+        }
+    }
+
+    /** Returns false if the server has responded before it had the whole body. */
+    private boolean send(HttpClientRequest request, @Nullable FileChannel body, Future<S3Response> response)
+            throws IOException {
+        for (long at = 0; body != null && at < body.size(); ) {
+            ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, body.size() - at));
+            while (chunk.hasRemaining()) {
+                at += body.read(chunk, at);
+            }
+            await(Future.any(request.write(Buffer.buffer(chunk.array())), response));
+            if (response.isComplete() && at < body.size()) {
+                return false;
+            }
+        }
+        await(Future.any(request.end(), response));
+        return true;
+    }
+
+    private static Future<S3Response> whole(HttpClientResponse head, int maxBytes) {
+        Buffer body = Buffer.buffer();
+        Promise<S3Response> whole = Promise.promise();
+        head.handler(part -> {
+            if (body.length() + part.length() > maxBytes) {
+                whole.tryFail("the response has more than " + maxBytes + " bytes");
+            } else {
+                body.appendBuffer(part);
+            }
+        });
+        head.end().onComplete(end -> whole.tryComplete(new S3Response(head.statusCode(), body)), whole::tryFail);
+        return whole.future();
+    }
+
+    private <T> T await(Future<T> step) throws IOException {
+        try {
+            return deadlines.await(
+                    step.toCompletionStage(), timeoutMs, address.endpoint().toString());
+        } catch (SocketException unreachable) {
+            throw new IOException(address.endpoint() + ": " + Deadlines.reason(unreachable), unreachable);
+        }
+    }
+
+    @Override
+    public void close() {
+        deadlines.close();
+        client.close();
+    }
+
+    @Override
+    public String toString() {
+        return address.toString();
+    }
+}

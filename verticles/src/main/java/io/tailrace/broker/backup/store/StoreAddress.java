@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.store;
+
+import io.vertx.core.Vertx;
+import java.net.URI;
+import java.nio.file.Path;
+
+/** Where objects are kept. */
+public sealed interface StoreAddress {
+
+    /** @param spool a local directory for objects on their way to a bucket */
+    ObjectStore open(Vertx vertx, long timeoutMs, Path spool);
+
+    record InDirectory(Path root) implements StoreAddress {
+
+        @Override
+        public ObjectStore open(Vertx vertx, long timeoutMs, Path spool) {
+            return new DirectoryStore(root, timeoutMs);
+        }
+
+        @Override
+        public String toString() {
+            return root.toString();
+        }
+    }
+
+    /**
+     * @param endpoint scheme, host and port of the server
+     * @param prefix of all names; empty, or ends with a slash
+     */
+    record InBucket(URI endpoint, String region, String bucket, String prefix, S3Login.Source login)
+            implements StoreAddress {
+
+        @Override
+        public ObjectStore open(Vertx vertx, long timeoutMs, Path spool) {
+            return new S3Store(vertx, this, timeoutMs, spool);
+        }
+
+        @Override
+        public String toString() {
+            return "s3://" + bucket + "/" + prefix;
+        }
+    }
+}

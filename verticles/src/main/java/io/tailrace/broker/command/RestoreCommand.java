@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.command;
+
+import static java.util.Objects.requireNonNull;
+
+import io.tailrace.broker.backup.BackupRules;
+import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.restore.NodeRestore;
+import io.tailrace.broker.backup.restore.RestoredCluster;
+import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.config.BackupKeys;
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.config.ConfigException;
+import io.tailrace.broker.config.KnownKeys;
+import io.tailrace.client.cli.text.Moment;
+import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.config.ConfigSchema;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.log.disk.StorageException;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code tailrace restore}: fills the empty directories of one node from a backup. It takes the node's configuration, as {@code start} does. */
+@Command(
+        name = "restore",
+        mixinStandardHelpOptions = true,
+        description = {
+            "Restores a stopped node with empty directories from the backup. Run it on every node, then start them.",
+            "For one topic of a running cluster, see: tailrace restore topic --help"
+        })
+public final class RestoreCommand implements Callable<Integer> {
+
+    @Mixin
+    private ConfigOptions options = new ConfigOptions();
+
+    @Option(names = "--from", paramLabel = "PLACE", description = "a directory or s3://BUCKET/PREFIX; else backup.to")
+    private @Nullable String from;
+
+    @Option(names = "--backup", paramLabel = "NAME", description = "which backup, if the place has several")
+    private @Nullable String backup;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description = "the last point at or before this time: 10m, 18:00, 2026-12-24T18:00:00Z; else the newest")
+    private String at = "latest";
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "ID",
+            split = ",",
+            description = "the ids of all nodes of the new cluster, if they differ from the old ones")
+    private List<Integer> nodes = new ArrayList<>();
+
+    @Option(names = "--list", description = "describes the backups, and restores nothing")
+    private boolean list;
+
+    @Option(names = "--dry-run", description = "reads and checks all records of the point, and writes nothing")
+    private boolean dryRun;
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    /** For picocli, which fills in the options. */
+    public RestoreCommand() {}
+
+    @Override
+    public Integer call() {
+        if (from != null) {
+            options.overrides().put("backup.to", from);
+        }
+        BrokerConfig config = options.load(System.getenv());
+        BackupRules rules = BackupKeys.of(config)
+                .orElseThrow(
+                        () -> new ConfigException(List.of("name the backup's place with --from, or set backup.to")));
+        long atMs = time();
+        PrintWriter out = requireNonNull(spec).commandLine().getOut();
+        Vertx vertx = Vertx.vertx();
+        try (ObjectStore store =
+                rules.address().open(vertx, rules.timeoutMs(), config.metadata().dir())) {
+            if (list) {
+                new BackupListing(out).print(store, rules.secret(), Optional.ofNullable(backup));
+            } else {
+                restore(RestorePoint.find(store, rules.secret(), Optional.ofNullable(backup), atMs), config, out);
+            }
+            return 0;
+        } catch (IOException | StorageException failed) {
+            throw new RefusedException(Deadlines.reason(failed));
+        } finally {
+            out.flush();
+            vertx.close().await();
+        }
+    }
+
+    private long time() {
+        try {
+            long atMs = Moment.parse(at);
+            if (atMs == Moment.EARLIEST) {
+                throw new ConfigException(List.of("--at takes a time; tailrace restore --list shows the earliest"));
+            }
+            return atMs == Moment.LATEST ? Long.MAX_VALUE : atMs;
+        } catch (IllegalArgumentException malformed) {
+            throw new ConfigException(List.of("--at: " + malformed.getMessage()));
+        }
+    }
+
+    private void restore(RestorePoint point, BrokerConfig config, PrintWriter out) throws IOException {
+        int self = config.node().id();
+        SortedSet<Integer> all = nodes(point, config);
+        ClusterImage cluster = RestoredCluster.of(point, all, System.currentTimeMillis());
+        out.println("Point " + point.time() + " of backup " + point.folder().name() + ": "
+                + BackupListing.contents(point.catalog()));
+        out.flush();
+        if (dryRun) {
+            NodeRestore.Totals totals = NodeRestore.verify(point, any -> true);
+            out.printf(
+                    "All records can be read. A restore to node %s would abort open transactions in %d places. Nothing was written.%n",
+                    text(all), totals.abortedTransactions());
+            return;
+        }
+        if (!all.contains(self)) {
+            throw new RefusedException("this is node " + self + ", but the cluster is restored to the nodes "
+                    + text(all) + ". Set node.id, or name all nodes with --nodes");
+        }
+        ConfigLayers layers =
+                ConfigLayers.of(cluster, self, ConfigSchema.of(KnownKeys.definition()), config.explicit());
+        NodeRestore.Totals totals = NodeRestore.restore(
+                point,
+                cluster,
+                new NodeRestore.Destination(
+                        self, config.storage().dirs(), config.metadata().dir(), layers));
+        out.printf(
+                "Restored node %d: %d partitions with %s. Aborted open transactions in %d places.%n",
+                self, totals.partitions(), BackupListing.size(totals.bytes()), totals.abortedTransactions());
+        if (all.size() > 1) {
+            out.printf(
+                    "Before any node starts, run this on each of the other nodes:%n  tailrace restore --backup %s --at %s --nodes %s%n",
+                    point.folder().name(), point.time(), text(all));
+        } else {
+            out.println("Start it with: tailrace start");
+        }
+    }
+
+    private SortedSet<Integer> nodes(RestorePoint point, BrokerConfig config) {
+        if (!config.cluster().isClustered() && nodes.size() > 1) {
+            throw new RefusedException("--nodes names several nodes, but this one has no cluster.listener");
+        }
+        if (!nodes.isEmpty()) {
+            return new TreeSet<>(nodes);
+        }
+        return config.cluster().isClustered()
+                ? RestoredCluster.nodesOf(point.catalog().image())
+                : new TreeSet<>(Set.of(config.node().id()));
+    }
+
+    private static String text(Set<Integer> ids) {
+        return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+}
