@@ -32,6 +32,7 @@
     <module>client</module>
     <module>client-smallrye</module>
     <module>client-reactor</module>
+    <module>client-schemas</module>
     <module>test-kit</module>
     <module>cli</module>
     <module>verticles</module>
@@ -144,6 +145,7 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-reactor</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-schemas</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId><version>${vertx.version}</version></dependency>

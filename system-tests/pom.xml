@@ -18,6 +18,7 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-reactor</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-schemas</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>smallrye-reactive-messaging-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>smallrye-reactive-messaging-kafka</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>smallrye-reactive-messaging-kafka-api</artifactId><scope>test</scope></dependency>

@@ -21,17 +21,24 @@ final class SchemaLibrariesTest {
         @Override
         public String apply(String typeName) {
             SchemaType type = SchemaType.valueOf(typeName);
-            ParsedSchema schema = SchemaParser.parse(type, switch (type) {
-                case AVRO -> "{\"type\":\"map\",\"values\":\"int\"}";
-                case JSON -> "{\"required\":[\"a\"]}";
-                case PROTOBUF -> "message A { optional int32 a = 1; }";
-            });
-            return schema.problemsReading(schema, false) + schema.toJson(ByteBuffer.wrap(schema.fromJson("{\"a\":1}", List.of())), List.of());
+            ParsedSchema schema = SchemaParser.parse(
+                    type,
+                    switch (type) {
+                        case AVRO -> "{\"type\":\"map\",\"values\":\"int\"}";
+                        case JSON -> "{\"required\":[\"a\"]}";
+                        case PROTOBUF -> "message A { optional int32 a = 1; }";
+                    });
+            return schema.problemsReading(schema, false)
+                    + schema.toJson(ByteBuffer.wrap(schema.fromJson("{\"a\":1}", List.of())), List.of());
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"AVRO, org.apache.avro.", "JSON, com.networknt.", "PROTOBUF, com.google.protobuf.|com.squareup.wire.|kotlin."})
+    @CsvSource({
+        "AVRO, org.apache.avro.",
+        "JSON, com.networknt.",
+        "PROTOBUF, com.google.protobuf.|com.squareup.wire.|kotlin."
+    })
     @SuppressWarnings("unchecked")
     void aTypeNeedsOnlyItsOwnLibraries(String type, String packages) throws Exception {
         URL[] ours = Stream.of(SchemaParser.class, RoundTrip.class)
@@ -47,7 +54,8 @@ final class SchemaLibrariesTest {
             }
         };
         try (URLClassLoader loader = new URLClassLoader(ours, libraries)) {
-            Object roundTrip = loader.loadClass(RoundTrip.class.getName()).getConstructor().newInstance();
+            Object roundTrip =
+                    loader.loadClass(RoundTrip.class.getName()).getConstructor().newInstance();
             assertThat(((UnaryOperator<String>) roundTrip).apply(type)).isEqualTo("[]{\"a\":1}");
         }
     }
