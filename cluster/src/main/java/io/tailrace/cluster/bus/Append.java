@@ -30,7 +30,9 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
         /** The gateway, for a page: as a client, but its records may come again in other batches. */
         GATEWAY,
         /** A coordinator of this cluster: control batches and internal topics are allowed. */
-        COORDINATOR
+        COORDINATOR,
+        /** The mirror of another cluster: batches keep their offsets and epochs. Only for topics that follow a source. */
+        MIRROR
     }
 
     /**

@@ -37,6 +37,9 @@ public sealed interface LeaderEvent<T> {
     /** A write failed: whatever lies at or above {@code logEndOffset} is void. */
     record WriteFailed<T>(long logEndOffset, Errors error) implements LeaderEvent<T> {}
 
+    /** A mirrored log was cut or emptied, as its source was, and ends here now. */
+    record Realigned<T>(long logEndOffset) implements LeaderEvent<T> {}
+
     /** The time to wait for a ticket is over. */
     record Expired<T>(T ticket) implements LeaderEvent<T> {}
 

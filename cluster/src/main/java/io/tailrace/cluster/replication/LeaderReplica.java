@@ -179,6 +179,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             case LeaderEvent.Resigned<T> resigned -> onResigned(resigned);
             case LeaderEvent.WriteFailed<T> failed -> onWriteFailed(failed);
             case LeaderEvent.Expired<T> expired -> onExpired(expired);
+            case LeaderEvent.Realigned<T> realigned -> onRealigned(realigned.logEndOffset(), nowMs);
         };
     }
 
@@ -417,6 +418,18 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             waiting.lost(
                     failed.logEndOffset(), ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, failed.error())));
         }
+        return effects;
+    }
+
+    /** Followers count again from their next fetch, which compares the source's epochs. */
+    private List<LeaderEffect<T>> onRealigned(long logEndOffset, long nowMs) {
+        List<LeaderEffect<T>> effects = new ArrayList<>();
+        answerKept(effects);
+        refuseAll(effects, Errors.NOT_LEADER_OR_FOLLOWER);
+        highWatermark.truncateTo(logEndOffset);
+        durableEndOffset = Math.min(durableEndOffset, logEndOffset);
+        epochStartOffset = Math.min(epochStartOffset, logEndOffset);
+        followers.replaceAll((node, before) -> new FollowerProgress(inSync.mayHold(node), nowMs));
         return effects;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.PartitionImage;
@@ -50,6 +51,7 @@ final class HostedPartition {
     private boolean corrupt;
 
     private boolean mending;
+    private boolean mirrored;
 
     private final int nodeId;
 
@@ -82,6 +84,7 @@ final class HostedPartition {
         this.key = key;
         this.log = log;
         this.topic = topic;
+        this.mirrored = MirrorState.follows(topic);
         this.nodeId = nodeId;
         this.mending = mending;
         HighWatermark highWatermark = new HighWatermark(log.logStartOffset());
@@ -152,6 +155,12 @@ final class HostedPartition {
 
     void topic(TopicImage image) {
         topic = image;
+        mirrored = MirrorState.follows(image);
+    }
+
+    /** Whether it follows another cluster; see {@link MirroredLogs}. */
+    boolean isMirrored() {
+        return mirrored;
     }
 
     PartitionImage image() {

@@ -398,7 +398,9 @@ final class HostedPartitions {
     private void lead(HostedPartition hosted, ReplicaSet replicas, long nowMs) {
         unfollow(hosted, nowMs);
         PartitionLog log = hosted.log();
-        log.startEpoch(replicas.leaderEpoch());
+        if (!hosted.isMirrored()) {
+            log.startEpoch(replicas.leaderEpoch());
+        }
         leaders.step(hosted, new LeaderEvent.Elected<>(replicas, log.logEndOffset(), log.durableEndOffset()), nowMs);
     }
 

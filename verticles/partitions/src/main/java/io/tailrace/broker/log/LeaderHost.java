@@ -130,6 +130,10 @@ final class LeaderHost {
         HostedPartition partition = ticket.partition;
         Append request = ticket.append.request;
         Append.Part part = request.parts().get(ticket.part);
+        if (partition.isMirrored() != (request.origin() == Append.Origin.MIRROR)) {
+            refuse(ticket, MirroredLogs.misplaced(request, part), nowMs);
+            return;
+        }
         int bytes = part.records().remaining();
         AppendOrigin origin = origin(request);
         AppendResult result;
@@ -186,6 +190,7 @@ final class LeaderHost {
             case CLIENT -> AppendOrigin.CLIENT;
             case GATEWAY -> AppendOrigin.GATEWAY;
             case COORDINATOR -> AppendOrigin.COORDINATOR;
+            case MIRROR -> AppendOrigin.REPLICATION;
         };
     }
 

@@ -129,7 +129,7 @@ final class Lookups {
             results.add(
                     error == Errors.NONE
                             ? online(
-                                    () -> end(partition.log(), part.epoch()),
+                                    () -> end(partition, part.epoch()),
                                     FindEpochEnds.Result.refused(Errors.KAFKA_STORAGE_ERROR))
                             : FindEpochEnds.Result.refused(error));
         }
@@ -144,8 +144,8 @@ final class Lookups {
                 : FindEpochEnds.Result.refused(absence);
     }
 
-    private static FindEpochEnds.Result end(PartitionLog log, int epoch) {
-        io.tailrace.log.epoch.EpochEnd end = log.epochEnd(epoch);
+    private static FindEpochEnds.Result end(HostedPartition partition, int epoch) {
+        io.tailrace.log.epoch.EpochEnd end = MirroredLogs.endForConsumer(partition, epoch);
         return new FindEpochEnds.Result(Errors.NONE, end.epoch(), end.endOffset());
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.time.Metronome;
@@ -247,6 +248,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                 failures.look(partitions);
                 replies.reply(call, FoundCorrupt.Reply.DONE);
             }
+            case AlignMirrored align -> replies.reply(call, MirroredLogs.align(align, partitions, leaders, nowMs));
             case MoveLogs move -> replies.reply(call, moves.move(move, nowMs));
             case TakeInCleaned cleaned -> replies.reply(call, cleanables.takeIn(cleaned));
         }

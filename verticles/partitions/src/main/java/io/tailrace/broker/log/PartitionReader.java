@@ -63,7 +63,7 @@ final class PartitionReader {
             return OFFLINE;
         }
         if (part.lastFetchedEpoch() >= 0) {
-            EpochEnd end = log.epochEnd(part.lastFetchedEpoch());
+            EpochEnd end = MirroredLogs.endForFetch(partition, part);
             boolean isGone = part.lastFetchedEpoch() < log.latestEpoch() && end.endOffset() <= log.logStartOffset();
             if (!end.isDefined() || isGone) {
                 // There is nothing left to compare the reader's log with.
@@ -75,6 +75,9 @@ final class PartitionReader {
         }
         if (part.fetchOffset() < log.logStartOffset()) {
             return new ReadVerdict.Refused(Errors.OFFSET_OUT_OF_RANGE);
+        }
+        if (partition.isMirrored() && request.follower() == null && part.fetchOffset() > log.logEndOffset()) {
+            return new ReadVerdict.Refused(Errors.OFFSET_NOT_AVAILABLE); // the source may have it
         }
         // The leader that sent a consumer to this follower has more than the follower; it will come.
         return part.fetchOffset() <= log.logEndOffset() || follows

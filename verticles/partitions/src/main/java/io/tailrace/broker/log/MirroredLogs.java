@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.cluster.bus.Append;
+import org.apache.kafka.common.protocol.Errors;
+import io.tailrace.cluster.replication.LeaderEvent;
+import org.slf4j.Logger;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.util.ArrayList;
+import io.tailrace.cluster.bus.AlignMirrored;
+import io.tailrace.log.epoch.EpochEnd;
+
+/**
+ * What differs for a partition that follows another cluster.
+ *
+ * <p>Its leader records no epoch of its own in the log. Every replica so holds a prefix of the source's log with the source's epochs, and followers find
+ * divergence by these. A follower that has led before may know an epoch that its leader has not copied yet.
+ */
+final class MirroredLogs {
+    private static final Logger LOG = LoggerFactory.getLogger(MirroredLogs.class);
+
+    /** Every client retries this error. */
+    private static final Append.Result READ_ONLY = Append.Result.refused(
+            Errors.NOT_ENOUGH_REPLICAS,
+            "The topic is a mirror of another cluster. It accepts writes after tailrace mirror switch.");
+
+    private MirroredLogs() {}
+
+    /** Ends an append that does not fit the partition's state: a client's before the switch, or the mirror's after it. */
+    static Append.Result misplaced(Append request, Append.Part part) {
+        if (request.origin() == Append.Origin.MIRROR) {
+            return Append.Result.refused(Errors.FENCED_LEADER_EPOCH);
+        }
+        // A transaction of this cluster has no records here, and must be able to end.
+        RecordBatchView batch = new RecordBatchView().over(part.records());
+        boolean isMarker = request.origin() == Append.Origin.COORDINATOR && batch.next() && batch.isControl();
+        return isMarker ? new Append.Result(Errors.NONE, -1, -1, -1, List.of(), null) : READ_ONLY;
+    }
+
+    /** Where an epoch ends for a fetch. A replica that is ahead by an epoch truncates; it must not take that for having nothing in common. */
+    static EpochEnd endForFetch(HostedPartition partition, Read.Part part) {
+        PartitionLog log = partition.log();
+        boolean isAhead = partition.isMirrored()
+                && part.lastFetchedEpoch() > log.latestEpoch()
+                && part.fetchOffset() > log.logStartOffset();
+        return log.epochEnd(isAhead ? log.latestEpoch() : part.lastFetchedEpoch());
+    }
+
+    /** Where an epoch ends for a consumer, which may come from the source with a position that is not copied yet. */
+    static EpochEnd endForConsumer(HostedPartition partition, int epoch) {
+        return partition.isMirrored() && epoch >= Math.max(0, partition.log().latestEpoch())
+                ? new EpochEnd(epoch, Long.MAX_VALUE)
+                : partition.log().epochEnd(epoch);
+    }
+
+    static AlignMirrored.Reply align(AlignMirrored request, HostedPartitions partitions, LeaderHost leaders, long nowMs) {
+        List<AlignMirrored.Result> results = new ArrayList<>(request.parts().size());
+        for (AlignMirrored.Part part : request.parts()) {
+            partitions.shardLog().makeRoom(results.size());
+            HostedPartition partition = partitions.findOrCreate(part.partition(), nowMs);
+            try {
+                results.add(
+                        partition == null
+                                ? AlignMirrored.Result.refused(partitions.failure(part.partition()))
+                                : align(partition, part, leaders, nowMs));
+            } catch (StorageException offline) {
+                LOG.error("{}: the mirrored log is offline", part.partition().topicPartition(), offline);
+                results.add(AlignMirrored.Result.refused(Errors.KAFKA_STORAGE_ERROR));
+            }
+        }
+        return new AlignMirrored.Reply(results);
+    }
+
+    private static AlignMirrored.Result align(HostedPartition partition, AlignMirrored.Part part, LeaderHost leaders, long nowMs) {
+        PartitionLog log = partition.log();
+        Errors error = partition.isMirrored() ? Lookups.check(partition, part.leaderEpoch()) : Errors.FENCED_LEADER_EPOCH;
+        if (error != Errors.NONE || log.nextOffset() != log.logEndOffset()) {
+            return AlignMirrored.Result.refused(error == Errors.NONE ? Errors.OFFSET_NOT_AVAILABLE : error);
+        }
+        long end = log.logEndOffset();
+        long start = Math.min(part.sourceStart(), Math.min(end, partition.leader().highWatermark()));
+        if (part.diverging() != null) {
+            truncate(log, part.diverging());
+        } else if (part.sourceStart() > end) {
+            log.truncateFullyAndStartAt(part.sourceStart());
+        } else if (start > log.logStartOffset()) {
+            log.advanceLogStart(start);
+            leaders.onLogChanged(partition, nowMs);
+        }
+        if (log.logEndOffset() != end) {
+            leaders.step(partition, new LeaderEvent.Realigned<>(log.logEndOffset()), nowMs);
+            leaders.step(partition, new LeaderEvent.Synced<>(log.durableEndOffset()), nowMs);
+            leaders.onLogChanged(partition, nowMs);
+        }
+        return new AlignMirrored.Result(Errors.NONE, log.logStartOffset(), log.logEndOffset(), log.latestEpoch());
+    }
+
+    /** As a follower does it (KIP-279). */
+    private static void truncate(PartitionLog log, EpochEnd source) {
+        EpochEnd ours = log.epochEnd(source.epoch());
+        long offset = ours.isDefined() ? Math.min(ours.endOffset(), source.endOffset()) : source.endOffset();
+        LOG.warn(
+                "{}: the source has lost records that were mirrored; truncating from {} to {}",
+                log.topicPartition(),
+                log.logEndOffset(),
+                offset);
+        if (offset < log.logStartOffset()) {
+            log.truncateFullyAndStartAt(offset);
+        } else {
+            log.truncateTo(offset);
+        }
+    }
+}
