@@ -14,8 +14,12 @@ import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -26,6 +30,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
@@ -69,12 +74,23 @@ enum Api {
     ADD_OFFSETS_TO_TXN(25, 3, AddOffsetsToTxnResponseData::new, AddOffsetsToTxnResponseData::throttleTimeMs),
     END_TXN(26, 3, EndTxnResponseData::new, EndTxnResponseData::throttleTimeMs),
     TXN_OFFSET_COMMIT(28, 3, TxnOffsetCommitResponseData::new, TxnOffsetCommitResponseData::throttleTimeMs),
+    DESCRIBE_ACLS(29, 2, DescribeAclsResponseData::new, DescribeAclsResponseData::throttleTimeMs),
     DESCRIBE_CONFIGS(32, 4, DescribeConfigsResponseData::new, DescribeConfigsResponseData::throttleTimeMs),
     SASL_AUTHENTICATE(36, 2, SaslAuthenticateResponseData::new, never -> 0),
     CREATE_PARTITIONS(37, 2, CreatePartitionsResponseData::new, CreatePartitionsResponseData::throttleTimeMs),
     DELETE_GROUPS(42, 2, DeleteGroupsResponseData::new, DeleteGroupsResponseData::throttleTimeMs),
     INCREMENTAL_ALTER_CONFIGS(
             44, 1, IncrementalAlterConfigsResponseData::new, IncrementalAlterConfigsResponseData::throttleTimeMs),
+    DESCRIBE_CLIENT_QUOTAS(
+            48, 1, DescribeClientQuotasResponseData::new, DescribeClientQuotasResponseData::throttleTimeMs),
+    DESCRIBE_USER_SCRAM_CREDENTIALS(
+            50,
+            0,
+            DescribeUserScramCredentialsResponseData::new,
+            DescribeUserScramCredentialsResponseData::throttleTimeMs),
+    DESCRIBE_TRANSACTIONS(
+            65, 0, DescribeTransactionsResponseData::new, DescribeTransactionsResponseData::throttleTimeMs),
+    LIST_TRANSACTIONS(66, 0, ListTransactionsResponseData::new, ListTransactionsResponseData::throttleTimeMs),
     CONSUMER_GROUP_HEARTBEAT(
             68, 0, ConsumerGroupHeartbeatResponseData::new, ConsumerGroupHeartbeatResponseData::throttleTimeMs),
     CONSUMER_GROUP_DESCRIBE(

@@ -430,8 +430,7 @@ public final class Broker {
 
     /** With what the gateway needs to take Kafka connections too: the same APIs and the same budgets. */
     private Future<KafkaWebSockets> listen() {
-        ApiRegistry apis =
-                BrokerApis.of(vertx, config, bus, metadata, live, nodes, gatekeeper, audit, metrics.clients());
+        ApiRegistry apis = BrokerApis.of(vertx, config, bus, metadata, live, nodes, gatekeeper, audit, metrics);
         ListenerPorts listenerPorts = ListenerPorts.plain(
                         new RequestBudget(config.network().queuedMaxBytes()), metrics.listeners())
                 .with(gatekeeper.quotas());

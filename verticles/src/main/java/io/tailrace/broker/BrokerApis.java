@@ -16,6 +16,7 @@ import io.tailrace.broker.api.cluster.AdminApis;
 import io.tailrace.broker.api.cluster.AlterReplicaLogDirsApi;
 import io.tailrace.broker.api.cluster.DescribeLogDirsApi;
 import io.tailrace.broker.api.config.LogbackLevels;
+import io.tailrace.broker.api.config.MirrorConfigsApi;
 import io.tailrace.broker.api.fetch.FetchApi;
 import io.tailrace.broker.api.fetch.FetchSessions;
 import io.tailrace.broker.api.fetch.ListOffsetsApi;
@@ -52,7 +53,6 @@ import io.tailrace.broker.api.streams.StreamsGroupDescribeApi;
 import io.tailrace.broker.api.streams.StreamsGroupHeartbeatApi;
 import io.tailrace.broker.api.streams.StreamsGroupTopologyDescriptionUpdateApi;
 import io.tailrace.broker.api.streams.StreamsTopics;
-import io.tailrace.broker.api.telemetry.ClientMetrics;
 import io.tailrace.broker.api.telemetry.GetTelemetrySubscriptionsApi;
 import io.tailrace.broker.api.telemetry.PushTelemetryApi;
 import io.tailrace.broker.api.token.CreateDelegationTokenApi;
@@ -79,6 +79,9 @@ import io.tailrace.broker.controller.NodeFeatures;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.group.MemberConnections;
+import io.tailrace.broker.metrics.NodeMetrics;
+import io.tailrace.broker.mirror.NodeMirror;
+import io.tailrace.broker.mirror.OwnCluster;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.broker.request.Authorizer;
@@ -111,7 +114,7 @@ final class BrokerApis {
             NodeApis nodes,
             Gatekeeper gatekeeper,
             Optional<AuditLog> audit,
-            ClientMetrics clients) {
+            NodeMetrics metrics) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
         MetadataView view = metadata.view();
@@ -140,7 +143,10 @@ final class BrokerApis {
         apis.addAll(shares(vertx, config, bus, shareSessions, shares, topics, groups, view, nodes, authorizer));
         apis.addAll(tokens(gatekeeper.delegationTokens(), authorizer));
         apis.add(new GetTelemetrySubscriptionsApi(view));
-        apis.add(new PushTelemetryApi(view, clients));
+        apis.add(new PushTelemetryApi(view, metrics.clients()));
+        OwnCluster own = new OwnCluster(metadata.properties(), view, metadata.controller(), nodes, topics);
+        NodeMirror mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
+        apis.replaceAll(api -> MirrorConfigsApi.around(api, mirror, authorizer));
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(
                 apis,

@@ -46,6 +46,7 @@ public record CommandLine(
             "rules",
             "quotas",
             "reassignments",
+            "mirror",
             "profiles",
             "completion",
             "demo");
@@ -70,6 +71,7 @@ public record CommandLine(
             case "rules", "rule", "acls", "acl" -> Rules.verbs();
             case "quotas", "quota" -> QuotaCommands.verbs();
             case "reassignments" -> Reassignments.verbs();
+            case "mirror" -> MirrorVerbs.verbs();
             case "profiles", "profile" -> Profiles.verbs();
             case "completion" -> CompletionCommand.verbs();
             case "demo" -> Demo.verbs();

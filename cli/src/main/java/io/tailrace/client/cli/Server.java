@@ -59,7 +59,7 @@ record Server(List<Address> brokers, Map<String, String> properties) {
     }
 
     /** In any case of letters, as Kafka's clients take it. A mistake must not end in a connection that is not encrypted. */
-    private static String protocol(String written) {
+    static String protocol(String written) {
         String protocol = written.strip().toUpperCase(Locale.ROOT);
         if (!PROTOCOLS.contains(protocol)) {
             throw new MisuseException(
@@ -68,7 +68,7 @@ record Server(List<Address> brokers, Map<String, String> properties) {
         return protocol;
     }
 
-    private static void logIn(Map<String, String> properties, String login, @Nullable String kept) {
+    static void logIn(Map<String, String> properties, String login, @Nullable String kept) {
         int colon = login.indexOf(':');
         String name = colon < 0 ? login : login.substring(0, colon);
         String password = colon < 0 ? kept : login.substring(colon + 1);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.bus;
 
-import org.apache.kafka.common.protocol.Errors;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import io.tailrace.log.epoch.EpochEnd;
+import java.util.List;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Brings the ends of mirrored logs in line with their source, and returns where each copy continues. The records come by {@link Append}. */
 public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrored.Reply> {

@@ -18,7 +18,7 @@ package io.tailrace.cluster.bus;
  */
 public sealed interface LogRequest<R>
         permits Append,
- AlignMirrored,
+                AlignMirrored,
                 BeginVerification,
                 Read,
                 ReleaseRead,

@@ -82,6 +82,7 @@ final class ArrowsTest {
             "backup.format",
             "backup.restore",
             "backup",
+            "mirror",
             "config",
             "audit",
             "access",

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
-import org.apache.kafka.common.protocol.Errors;
-import io.tailrace.cluster.replication.LeaderEvent;
-import org.slf4j.Logger;
-import java.util.List;
-import org.slf4j.LoggerFactory;
-import io.tailrace.log.disk.StorageException;
-import io.tailrace.log.PartitionLog;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.replication.LeaderEvent;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.util.ArrayList;
-import io.tailrace.cluster.bus.AlignMirrored;
-import io.tailrace.log.epoch.EpochEnd;
+import java.util.List;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What differs for a partition that follows another cluster.
@@ -58,7 +58,8 @@ final class MirroredLogs {
                 : partition.log().epochEnd(epoch);
     }
 
-    static AlignMirrored.Reply align(AlignMirrored request, HostedPartitions partitions, LeaderHost leaders, long nowMs) {
+    static AlignMirrored.Reply align(
+            AlignMirrored request, HostedPartitions partitions, LeaderHost leaders, long nowMs) {
         List<AlignMirrored.Result> results = new ArrayList<>(request.parts().size());
         for (AlignMirrored.Part part : request.parts()) {
             partitions.shardLog().makeRoom(results.size());
@@ -76,14 +77,17 @@ final class MirroredLogs {
         return new AlignMirrored.Reply(results);
     }
 
-    private static AlignMirrored.Result align(HostedPartition partition, AlignMirrored.Part part, LeaderHost leaders, long nowMs) {
+    private static AlignMirrored.Result align(
+            HostedPartition partition, AlignMirrored.Part part, LeaderHost leaders, long nowMs) {
         PartitionLog log = partition.log();
-        Errors error = partition.isMirrored() ? Lookups.check(partition, part.leaderEpoch()) : Errors.FENCED_LEADER_EPOCH;
+        Errors error =
+                partition.isMirrored() ? Lookups.check(partition, part.leaderEpoch()) : Errors.FENCED_LEADER_EPOCH;
         if (error != Errors.NONE || log.nextOffset() != log.logEndOffset()) {
             return AlignMirrored.Result.refused(error == Errors.NONE ? Errors.OFFSET_NOT_AVAILABLE : error);
         }
         long end = log.logEndOffset();
-        long start = Math.min(part.sourceStart(), Math.min(end, partition.leader().highWatermark()));
+        long start =
+                Math.min(part.sourceStart(), Math.min(end, partition.leader().highWatermark()));
         if (part.diverging() != null) {
             truncate(log, part.diverging());
         } else if (part.sourceStart() > end) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.time.Metronome;
+import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.DeleteRecords;

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.cli;
+
+import io.tailrace.client.cli.text.DidYouMean;
+import io.tailrace.client.cli.text.Json;
+import io.tailrace.client.cli.text.Table;
+import io.tailrace.client.cli.wire.Address;
+import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.client.cli.wire.Retry;
+import io.tailrace.client.cli.words.MisuseException;
+import io.tailrace.client.cli.words.Option;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
+import io.tailrace.protocol.mirror.MirrorProtocol;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** {@code tailrace mirror}: moves from another cluster to this one, with the same offsets. The nodes copy; these commands start and end that. */
+final class MirrorVerbs {
+    private static final String PASSWORD = "TAILRACE_SOURCE_PASSWORD";
+
+    /** Kafka's protocol has no longer text. */
+    private static final int LONGEST_VALUE = Short.MAX_VALUE;
+
+    private MirrorVerbs() {}
+
+    static List<Verb> verbs() {
+        return List.of(
+                new Verb(
+                        "mirror",
+                        "[HOST:PORT]",
+                        "Copies a Kafka cluster into this one, with the same offsets. The nodes copy topics, groups, rules and quotas until the switch;"
+                                + " consumers can read meanwhile. Run it again to change the options. Without an address it shows the status.",
+                        call -> call.words().isEmpty() ? status(call) : start(call),
+                        Option.of("--topics", "REGEX", "copy only topics with such names"),
+                        Option.of("--except", "REGEX", "leave out topics with such names"),
+                        Option.of("--skip", "PARTS", "leave out some of groups,rules,quotas"),
+                        Option.of(
+                                "--source-login",
+                                "NAME[:PASSWORD]",
+                                "log in at the source; without a password, " + PASSWORD + " has it"),
+                        Option.flag("--source-tls", "encrypt towards the source"),
+                        Option.of("--source-ca", "FILE", "encrypt, and trust the certificates in this PEM file"),
+                        Option.of(
+                                "--source-config",
+                                "FILE",
+                                "properties of Kafka's clients for the source; files that they name must be on each node"),
+                        Option.of("--source-property", "NAME=VALUE", "one such property")),
+                new Verb(
+                        "mirror status",
+                        "",
+                        "Shows how far each topic is behind, and what is not copied.",
+                        MirrorVerbs::status),
+                new Verb(
+                        "mirror switch",
+                        "[TOPIC...]",
+                        "Makes these topics, or all, accept writes here. Stop their clients at the source first. It aborts open transactions, and copies the last records and offsets.",
+                        MirrorVerbs::switchTopics,
+                        Option.flag("--dry-run", "only report what would happen"),
+                        Option.of(
+                                "--quiet-ms",
+                                "N",
+                                "fail if the source's records or offsets change within this time (1000)"),
+                        Option.flag("--force", "the source is lost: switch with what is copied")),
+                new Verb(
+                        "mirror stop",
+                        "",
+                        "Stops copying and removes the source's login. Topics that are not switched stay read-only.",
+                        call -> command(
+                                call,
+                                MirrorProtocol.STOP,
+                                call.has("--delete") ? Map.of(MirrorProtocol.DELETE, "") : Map.of()),
+                        Option.flag("--delete", "delete the copies that are not switched")));
+    }
+
+    private static int start(TypedCommand call) throws IOException {
+        if (!call.word(0).contains(":")) {
+            throw new MisuseException("the source is HOST:PORT, not '" + call.word(0) + "'"
+                    + DidYouMean.question(call.word(0), List.of("status", "switch", "stop")));
+        }
+        Map<String, String> arguments = new TreeMap<>();
+        arguments.put(
+                MirrorProtocol.SOURCE,
+                Address.list(call.word(0)).stream().map(Address::toString).collect(Collectors.joining(",")));
+        for (String name : List.of(MirrorProtocol.TOPICS, MirrorProtocol.EXCEPT, MirrorProtocol.SKIP)) {
+            if (call.has("--" + name)) {
+                arguments.put(name, String.join(name.equals(MirrorProtocol.SKIP) ? "," : "|", call.all("--" + name)));
+            }
+        }
+        sourceProperties(call).forEach((name, value) -> arguments.put(MirrorProtocol.CLIENT + name, value));
+        command(call, MirrorProtocol.START, arguments);
+        return call.has("--json") ? 0 : show(call, false);
+    }
+
+    private static Map<String, String> sourceProperties(TypedCommand call) throws IOException {
+        Map<String, String> properties = new HashMap<>();
+        call.value("--source-config").ifPresent(file -> properties.putAll(PropertyFile.read(Path.of(file))));
+        properties.putAll(call.pairs("--source-property"));
+        properties.computeIfPresent("security.protocol", (key, written) -> Server.protocol(written));
+        if (call.has("--source-ca")) {
+            Path file = Path.of(call.value("--source-ca").orElseThrow());
+            if (!Files.isRegularFile(file)) {
+                throw new CommandException("there is no file " + file);
+            }
+            properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
+            properties.put("ssl.truststore.type", "PEM");
+            properties.put("ssl.truststore.certificates", Files.readString(file, StandardCharsets.ISO_8859_1));
+        }
+        if (call.has("--source-tls") || call.has("--source-ca")) {
+            properties.put(
+                    "security.protocol",
+                    properties.getOrDefault("security.protocol", "").startsWith("SASL") ? "SASL_SSL" : "SSL");
+        }
+        call.value("--source-login").ifPresent(login -> {
+            if (!login.contains(":") && System.getenv(PASSWORD) == null) {
+                throw new MisuseException(
+                        "--source-login " + login + " needs a password: add :PASSWORD, or set " + PASSWORD);
+            }
+            Server.logIn(properties, login, System.getenv(PASSWORD));
+        });
+        return properties;
+    }
+
+    private static int switchTopics(TypedCommand call) {
+        Map<String, String> arguments = new TreeMap<>();
+        call.words().forEach(topic -> arguments.put(MirrorProtocol.TOPIC + topic, ""));
+        call.number("--quiet-ms").ifPresent(ms -> arguments.put(MirrorProtocol.QUIET_MS, Integer.toString(ms)));
+        if (call.has("--force")) {
+            arguments.put(MirrorProtocol.FORCE, "");
+        }
+        return command(call, MirrorProtocol.SWITCH, arguments);
+    }
+
+    private static int command(TypedCommand call, String name, Map<String, String> arguments) {
+        AlterConfigsResource resource = new AlterConfigsResource()
+                .setResourceType(MirrorProtocol.RESOURCE_TYPE)
+                .setResourceName(name);
+        arguments.forEach((key, value) -> {
+            if (value.getBytes(StandardCharsets.UTF_8).length > LONGEST_VALUE) {
+                throw new MisuseException(
+                        key.replace(MirrorProtocol.CLIENT, "") + " is longer than " + LONGEST_VALUE + " bytes");
+            }
+            resource.configs().add(new AlterableConfig().setName(key).setValue(value));
+        });
+        IncrementalAlterConfigsRequestData request =
+                new IncrementalAlterConfigsRequestData().setValidateOnly(call.has("--dry-run"));
+        request.resources().add(resource);
+        try (Cluster cluster = Server.cluster(call)) {
+            return CommandOutput.say(call, Retry.with(() -> {
+                var response = cluster.any(request, new IncrementalAlterConfigsResponseData())
+                        .responses()
+                        .getFirst();
+                check(response.errorCode(), response.errorMessage());
+                return response.errorMessage();
+            }));
+        }
+    }
+
+    private static void check(short code, @Nullable String message) {
+        if (code == Errors.INVALID_REQUEST.code() && message != null) {
+            throw new CommandException(
+                    message.startsWith("Unexpected resource type")
+                            ? "this cluster cannot mirror; --server must name Tailrace, with all nodes upgraded"
+                            : message);
+        }
+        CommandException.check("mirror", code, message);
+    }
+
+    private static int status(TypedCommand call) {
+        return show(call, true);
+    }
+
+    private static int show(TypedCommand call, boolean namesSource) {
+        String source = null;
+        List<String> notes = new ArrayList<>();
+        Table table = new Table("TOPIC", "STATE", "PARTITIONS", "LAG", "PROBLEM");
+        for (DescribeConfigsResourceResult row : rows(call)) {
+            if (row.name().startsWith(MirrorProtocol.TOPIC)) {
+                String[] fields = row.value().split(MirrorProtocol.SEPARATOR, -1);
+                long lag = Long.parseLong(fields[2]);
+                table.row(
+                        row.name().substring(MirrorProtocol.TOPIC.length()),
+                        fields[0],
+                        Integer.parseInt(fields[1]),
+                        lag < 0 ? null : lag,
+                        fields[3].isEmpty() ? null : fields[3]);
+            } else if (row.name().equals(MirrorProtocol.NOTE)) {
+                notes.add(row.value());
+            } else if (row.name().equals(MirrorProtocol.SOURCE)) {
+                source = row.value();
+            }
+        }
+        if (call.has("--json")) {
+            call.out()
+                    .println("{\"source\":" + Json.text(source) + ",\"topics\":"
+                            + table.json().strip() + ",\"notes\":" + Json.text(notes) + "}");
+            return 0;
+        }
+        if (namesSource) {
+            call.out()
+                    .println(
+                            source == null
+                                    ? "No mirror runs. tailrace mirror HOST:PORT starts one."
+                                    : "Mirroring " + source + ".");
+        }
+        if (!table.isEmpty()) {
+            call.out().print(table.text());
+        } else if (source != null) {
+            call.out().println("No topic is copied yet.");
+        }
+        notes.forEach(call.out()::println);
+        return 0;
+    }
+
+    private static List<DescribeConfigsResourceResult> rows(TypedCommand call) {
+        DescribeConfigsRequestData request = new DescribeConfigsRequestData()
+                .setResources(List.of(new DescribeConfigsResource()
+                        .setResourceType(MirrorProtocol.RESOURCE_TYPE)
+                        .setResourceName(MirrorProtocol.STATUS)));
+        try (Cluster cluster = Server.cluster(call)) {
+            return Retry.with(() -> {
+                var result = cluster.any(request, new DescribeConfigsResponseData())
+                        .results()
+                        .getFirst();
+                check(result.errorCode(), result.errorMessage());
+                return result.configs();
+            });
+        }
+    }
+}

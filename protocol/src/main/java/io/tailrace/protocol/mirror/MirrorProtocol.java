@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.protocol.mirror;
+
+import java.util.List;
+
+/**
+ * The mirror is a resource of Kafka's configuration requests, with a type that Kafka does not have.
+ *
+ * <p>IncrementalAlterConfigs carries a command: the resource's name is the command, its entries are the arguments, and the response's message is the report.
+ * DescribeConfigs returns the state, one entry for each row.
+ */
+public final class MirrorProtocol {
+    /** Kafka's resource types are powers of two. */
+    public static final byte RESOURCE_TYPE = 109;
+
+    public static final String START = "start";
+    public static final String SWITCH = "switch";
+    public static final String STOP = "stop";
+
+    /** The resource to describe. */
+    public static final String STATUS = "status";
+
+    /** Argument of {@link #START}, and row of {@link #STATUS}: the source's bootstrap servers. */
+    public static final String SOURCE = "source";
+
+    /** Arguments of {@link #START}: regular expressions for whole topic names. */
+    public static final String TOPICS = "topics";
+
+    public static final String EXCEPT = "except";
+
+    /** Argument of {@link #START}: some of {@link #PARTS}, separated by commas. */
+    public static final String SKIP = "skip";
+
+    /** What a mirror copies beside topics. */
+    public static final List<String> PARTS = List.of("groups", "rules", "quotas");
+
+    /** Prefix of the arguments of {@link #START} that are properties of Kafka's clients. */
+    public static final String CLIENT = "client.";
+
+    /** Prefix of a topic's name, in arguments of {@link #SWITCH} and in rows. A row's value has state, partitions, lag (-1: unknown) and problem. */
+    public static final String TOPIC = "topic.";
+
+    /** Separates the fields of a topic's row. */
+    public static final String SEPARATOR = "\t";
+
+    /** Argument of {@link #SWITCH}: do not ask the source. */
+    public static final String FORCE = "force";
+
+    /** Argument of {@link #SWITCH}: for how long the source must not change. */
+    public static final String QUIET_MS = "quiet.ms";
+
+    /** Argument of {@link #STOP}: delete the topics that are not switched. */
+    public static final String DELETE = "delete";
+
+    /** Row of {@link #STATUS}, any number of times: a sentence about something that is not copied. */
+    public static final String NOTE = "note";
+
+    private MirrorProtocol() {}
+}

@@ -1,0 +1,518 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import static io.tailrace.broker.mirror.MirrorClients.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.FreePorts;
+import io.tailrace.broker.access.Certificates;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node mirrors a source, which a subclass starts. Each test has topics of its own, and starts the mirror for these. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class MirrorCases {
+    private static final String PASSWORD = "s3cret-of-the-source";
+    private static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+    private Path dir;
+    private Path identity;
+    private int securePort;
+    private AutoCloseable sourceBroker;
+    private BrokerFixture node;
+    private MirrorClients source;
+    private MirrorClients target;
+
+    /**
+     * Starts the source with its records in {@code dir/data}.
+     *
+     * @param listeners a plain one on {@code port}, and one with TLS and logins
+     */
+    abstract AutoCloseable startSource(Path dir, int port, String listeners, String... settings) throws Exception;
+
+    @BeforeAll
+    void start(@TempDir Path temporary) throws Exception {
+        dir = temporary;
+        identity = new Certificates(dir).identity("source");
+        int port = FreePorts.one();
+        securePort = FreePorts.one();
+        sourceBroker = startSource(
+                dir.resolve("source"),
+                port,
+                "PLAINTEXT://127.0.0.1:" + port + ",SASL_SSL://127.0.0.1:" + securePort,
+                "ssl.keystore.type",
+                "PKCS12",
+                "ssl.keystore.location",
+                identity.toString(),
+                "ssl.keystore.password",
+                Certificates.PASSWORD,
+                "sasl.enabled.mechanisms",
+                "SCRAM-SHA-256,SCRAM-SHA-512",
+                "authorizer.class.name",
+                AUTHORIZER,
+                "super.users",
+                "User:ANONYMOUS;User:mover",
+                "log.retention.ms",
+                "-1",
+                "log.cleaner.backoff.ms",
+                "100");
+        node = BrokerFixture.startToRestart(
+                dir.resolve("target"),
+                "authorizer.class.name",
+                AUTHORIZER,
+                "super.users",
+                "User:ANONYMOUS",
+                "group.initial.rebalance.delay.ms",
+                "0");
+        source = new MirrorClients("127.0.0.1:" + port);
+        target = new MirrorClients(node.address());
+    }
+
+    @AfterEach
+    void stopMirror() {
+        target.mirror("stop", "--delete");
+    }
+
+    @AfterAll
+    void stop() throws Exception {
+        source.close();
+        target.close();
+        node.close();
+        sourceBroker.close();
+    }
+
+    /** Also makes the mirror look at the source at once. */
+    private String mirror(String topics) {
+        return target.mirror(source.address, "--topics", topics);
+    }
+
+    private String switchOver(String topic) {
+        target.awaitCopy(topic);
+        return target.mirror("switch", topic, "--quiet-ms", "1");
+    }
+
+    private void assertSameBatches(TopicPartition partition) throws Exception {
+        long start = source.start(partition);
+        eventually(() -> assertThat(MirrorClients.batches(dir.resolve("target"), partition, start))
+                .isNotEmpty()
+                .isEqualTo(MirrorClients.batches(dir.resolve("source/data"), partition, start)));
+    }
+
+    @Test
+    void copiesAllCodecsAndTransactionsByteForByte() throws Exception {
+        TopicPartition partition = source.topic("bytes", 1);
+        for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
+            source.write(partition, codec, 50, "compression.type", codec);
+        }
+        mirror("bytes");
+        try (KafkaProducer<String, String> producer = source.producer("transactional.id", "bytes")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "aborted", 5);
+            producer.abortTransaction();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "committed", 5);
+            producer.commitTransaction();
+        }
+        eventually(() -> assertThat(target.read(partition)).hasSize(255).isEqualTo(source.read(partition)));
+        assertSameBatches(partition);
+    }
+
+    @Test
+    void beginsWhereTheSourceDoesAndFollowsItsDeletions() throws Exception {
+        TopicPartition partition = source.topic("deleted", 2);
+        TopicPartition emptied = new TopicPartition("deleted", 1);
+        source.write(partition, "old", 10);
+        source.write(partition, "new", 20, "linger.ms", "60000");
+        source.write(emptied, "gone", 7);
+        source.admin
+                .deleteRecords(
+                        Map.of(partition, RecordsToDelete.beforeOffset(13), emptied, RecordsToDelete.beforeOffset(7)))
+                .all()
+                .get();
+        mirror("deleted");
+        eventually(() -> assertThat(List.of(target.start(partition), target.start(emptied), target.end(emptied)))
+                .containsExactly(13L, 7L, 7L));
+        assertThat(target.read(partition)).startsWith("13=new3").hasSize(17);
+        source.admin
+                .deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(30)))
+                .all()
+                .get();
+        eventually(() -> assertThat(target.start(partition)).isEqualTo(30));
+        source.write(partition, "last", 1);
+        switchOver("deleted");
+        target.write(emptied, "here", 1);
+        assertThat(target.read(partition)).containsExactly("30=last0");
+        assertThat(target.read(emptied)).containsExactly("7=here0");
+    }
+
+    @Test
+    void keepsTheGapsOfCompaction() throws Exception {
+        TopicPartition partition = source.topic(
+                "compacted", 1, "cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0");
+        source.write(partition, "first", 20);
+        source.write(partition, "second", 10);
+        eventually(() -> {
+            source.write(partition, "roll", 1);
+            assertThat(source.read(partition)).doesNotContain("5=first5");
+        });
+        mirror("compacted");
+        target.awaitCopy("compacted");
+        assertThat(target.read(partition)).contains("15=first15", "25=second5").doesNotContain("5=first5");
+        assertThat(target.end(partition)).isEqualTo(source.end(partition));
+    }
+
+    @Test
+    void copiesSettingsAndPartitionsAndListsWhatItLeavesOut() throws Exception {
+        source.topic("set-a", 1, "max.message.bytes", "7000", "leader.replication.throttled.replicas", "*");
+        source.topic("set-taken", 1);
+        source.topic("set-unwanted", 1);
+        target.topic("set-taken", 1);
+        String[] command = {source.address, "--topics", "set-.*", "--except", ".*unwanted"};
+        eventually(() -> assertThat(target.mirror(command))
+                .contains(
+                        "others of their names: set-taken",
+                        "leader.replication.throttled.replicas=* is not copied: set-a")
+                .doesNotContain("set-unwanted"));
+        assertThat(target.setting("set-a", "max.message.bytes")).isEqualTo("7000");
+        assertThat(target.setting("set-a", "retention.ms"))
+                .as("a default of the source")
+                .isEqualTo("-1");
+        assertThat(target.setting("set-a", "flush.messages"))
+                .as("durability stays")
+                .isEqualTo("1");
+
+        source.admin
+                .createPartitions(Map.of("set-a", NewPartitions.increaseTo(3)))
+                .all()
+                .get();
+        AlterConfigOp reset =
+                new AlterConfigOp(new ConfigEntry("max.message.bytes", null), AlterConfigOp.OpType.DELETE);
+        source.admin
+                .incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, "set-a"), List.of(reset)))
+                .all()
+                .get();
+        eventually(() -> {
+            assertThat(target.mirror(command)).containsPattern("set-a +following +3");
+            assertThat(target.setting("set-a", "max.message.bytes"))
+                    .isEqualTo(source.setting("set-a", "max.message.bytes"));
+        });
+    }
+
+    @Test
+    void copiesRulesAndQuotasAndTheirRemoval() throws Exception {
+        source.topic("ruled", 1);
+        AclBinding rule = new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, "ruled", PatternType.PREFIXED),
+                new AccessControlEntry("User:ann", "*", AclOperation.READ, AclPermissionType.ALLOW));
+        ClientQuotaEntity ann = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "ann"));
+        source.admin.createAcls(List.of(rule)).all().get();
+        setQuota(ann, 1e6);
+        user("ann");
+        eventually(() -> {
+            assertThat(mirror("ruled")).containsPattern("create these users.*: ann");
+            assertThat(target.admin.describeAcls(AclBindingFilter.ANY).values().get())
+                    .containsExactly(rule);
+            assertThat(target.admin
+                            .describeClientQuotas(ClientQuotaFilter.all())
+                            .entities()
+                            .get())
+                    .isEqualTo(Map.of(ann, Map.of("producer_byte_rate", 1e6)));
+        });
+        source.admin.deleteAcls(List.of(rule.toFilter())).all().get();
+        setQuota(ann, null);
+        eventually(() -> {
+            mirror("ruled");
+            assertThat(target.admin.describeAcls(AclBindingFilter.ANY).values().get())
+                    .isEmpty();
+            assertThat(target.admin
+                            .describeClientQuotas(ClientQuotaFilter.all())
+                            .entities()
+                            .get())
+                    .isEmpty();
+        });
+    }
+
+    private void setQuota(ClientQuotaEntity entity, Double rate) throws Exception {
+        source.admin
+                .alterClientQuotas(List.of(new ClientQuotaAlteration(
+                        entity, List.of(new ClientQuotaAlteration.Op("producer_byte_rate", rate)))))
+                .all()
+                .get();
+    }
+
+    private void user(String name) throws Exception {
+        source.admin
+                .alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
+                        name, new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), PASSWORD)))
+                .all()
+                .get();
+    }
+
+    @Test
+    void logsInOverTlsAndRevealsNoSecret() throws Exception {
+        TopicPartition partition = source.topic("secure", 1);
+        source.write(partition, "v", 3);
+        user("mover");
+        byte[] certificate = KeyStore.getInstance(identity.toFile(), Certificates.PASSWORD.toCharArray())
+                .getCertificate("source")
+                .getEncoded();
+        String ca = Files.writeString(
+                        dir.resolve("ca.pem"),
+                        "-----BEGIN CERTIFICATE-----\n"
+                                + Base64.getMimeEncoder().encodeToString(certificate) + "\n-----END CERTIFICATE-----\n")
+                .toString();
+        String secure = "127.0.0.1:" + securePort;
+        assertThat(target.rejected(secure, "--source-ca", ca, "--source-login", "mover:wrong-" + PASSWORD))
+                .contains("Cannot use the source")
+                .doesNotContain(PASSWORD);
+        assertThat(target.rejected(
+                        secure,
+                        "--source-property",
+                        "security.protocol=SASL_SSL",
+                        "--source-property",
+                        "sasl.jaas.config=a required " + PASSWORD + ";"))
+                .contains("login for the source cannot be read")
+                .doesNotContain(PASSWORD);
+        eventually(() ->
+                target.mirror(secure, "--topics", "secure", "--source-ca", ca, "--source-login", "mover:" + PASSWORD));
+        target.awaitCopy("secure");
+        assertThat(target.read(partition)).hasSize(3);
+        List<ConfigResource> all = List.of(
+                new ConfigResource(ConfigResource.Type.BROKER, ""),
+                new ConfigResource(
+                        ConfigResource.Type.BROKER,
+                        target.admin.describeCluster().controller().get().idString()),
+                new ConfigResource(ConfigResource.Type.TOPIC, "secure"));
+        assertThat(target.admin.describeConfigs(all).all().get().toString()).doesNotContain(PASSWORD, "mirror.state");
+        assertThat(target.mirror("status", "--json"))
+                .contains("\"source\":\"" + secure, "\"state\":\"following\"")
+                .doesNotContain(PASSWORD);
+    }
+
+    @Test
+    void rejectsMistakesAndNamesTheCause() throws Exception {
+        assertThat(target.rejected(target.address)).contains("this cluster's id");
+        assertThat(target.rejected(source.address, "--topics", "*")).contains("no regular expression");
+        assertThat(target.rejected(source.address, "--skip", "users")).contains("groups, rules, quotas");
+        assertThat(target.rejected("127.0.0.1:" + FreePorts.one())).contains("Cannot use the source");
+        assertThat(target.rejected("swich")).contains("did you mean switch");
+        assertThat(target.rejected("switch", "unknown")).contains("not mirrored: unknown");
+        assertThat(target.mirror()).startsWith("No mirror runs");
+    }
+
+    @Test
+    void producersWaitForTheSwitchAndGetIdsOfTheirOwn() throws Exception {
+        TopicPartition partition = source.topic("early", 1);
+        source.write(partition, "old", 1_000);
+        mirror("early");
+        target.awaitCopy("early");
+        try (KafkaProducer<String, String> once = target.producer("retries", "0", "enable.idempotence", "false");
+                KafkaProducer<String, String> patient = target.producer()) {
+            assertThatThrownBy(() ->
+                            once.send(new ProducerRecord<>("early", "lost")).get())
+                    .cause()
+                    .isInstanceOf(RetriableException.class)
+                    .hasMessageContaining("tailrace mirror switch");
+            var waiting = patient.send(new ProducerRecord<>("early", "waited"));
+            assertThat(switchOver("early")).startsWith("Switched 1 topic (early)");
+            assertThat(waiting.get().offset()).isEqualTo(1_000);
+        }
+        target.write(partition, "new", 1_000);
+        assertThat(target.read(partition)).hasSize(2_001).endsWith("2000=new999");
+        List<ByteBuffer> batches = MirrorClients.batches(dir.resolve("target"), partition, 0);
+        RecordBatchView first = new RecordBatchView().at(batches.getFirst(), 0);
+        RecordBatchView last = new RecordBatchView().at(batches.getLast(), 0);
+        assertThat(last.partitionLeaderEpoch()).isGreaterThan(first.partitionLeaderEpoch());
+        assertThat(last.producerId()).isGreaterThan(first.producerId() + 1_000_000_000);
+
+        source.write(partition, "forgotten", 1);
+        eventually(() -> assertThat(mirror("early")).contains("not here, in switched topics: early"));
+        assertThat(target.end(partition)).isEqualTo(2_001);
+    }
+
+    @Test
+    void aGroupContinuesAtItsRecordAndOneThatHasMovedKeepsItsOffset() throws Exception {
+        TopicPartition partition = source.topic("grouped", 1);
+        source.write(partition, "v", 100);
+        source.commit("moved", partition, 10);
+        eventually(() -> {
+            mirror("grouped");
+            assertThat(target.committed("moved")).isEqualTo(source.committed("moved"));
+        });
+        target.commit("moved", partition, 90);
+        try (KafkaConsumer<String, String> consumer =
+                source.consumer("group.id", "staying", "auto.offset.reset", "earliest", "max.poll.records", "1")) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 41);
+            assertThat(consumer.poll(MirrorClients.PATIENCE)).hasSize(1);
+            consumer.commitSync();
+        }
+        assertThat(switchOver("grouped")).contains("offsets of 2 groups", "keep these offsets: moved");
+        assertThat(target.committed("moved").get(partition).offset()).isEqualTo(90);
+        assertThat(target.committed("staying")).isEqualTo(source.committed("staying"));
+        try (KafkaConsumer<String, String> consumer =
+                target.consumer("group.id", "staying", "auto.offset.reset", "none")) {
+            consumer.subscribe(List.of("grouped"));
+            assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
+                    .isEqualTo("v42");
+        }
+    }
+
+    @Test
+    void aConsumerAheadOfTheCopyWaitsForItsRecord() throws Exception {
+        TopicPartition partition = source.topic("ahead", 1);
+        source.write(partition, "v", 5);
+        mirror("ahead");
+        target.awaitCopy("ahead");
+        int epoch = new RecordBatchView()
+                .at(MirrorClients.batches(dir.resolve("target"), partition, 0).getLast(), 0)
+                .partitionLeaderEpoch();
+        try (KafkaConsumer<String, String> consumer = target.consumer("auto.offset.reset", "none")) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, new OffsetAndMetadata(8, Optional.of(epoch), ""));
+            assertThat(consumer.poll(Duration.ofMillis(300))).isEmpty();
+            source.write(partition, "w", 5);
+            assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
+                    .isEqualTo("w3");
+        }
+    }
+
+    @Test
+    void theSwitchAbortsOpenTransactionsAndItsDryRunDoesNot() throws Exception {
+        TopicPartition partition = source.topic("open", 1);
+        mirror("open");
+        try (KafkaProducer<String, String> producer =
+                source.producer("transactional.id", "left-open", "transaction.timeout.ms", "600000")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "open", 3);
+            source.write(partition, "plain", 1);
+            target.awaitCopy("open");
+            assertThat(target.mirror("switch", "--dry-run", "--quiet-ms", "1"))
+                    .contains("would take over 1 topic", "would abort the open transactions of: left-open");
+            assertThat(source.end(partition)).isEqualTo(4);
+            assertThat(target.mirror("switch", "--quiet-ms", "1"))
+                    .contains("Aborted the open transactions of: left-open");
+            assertThatThrownBy(producer::commitTransaction).isInstanceOf(KafkaException.class);
+        }
+        assertThat(target.read(partition)).containsExactly("3=plain0");
+        assertSameBatches(partition);
+    }
+
+    @Test
+    void findsProducersThatStillWrite() throws Exception {
+        TopicPartition partition = source.topic("busy", 1);
+        mirror("busy");
+        try (KafkaProducer<String, String> producer = source.producer()) {
+            eventually(() -> {
+                CompletableFuture<String> report =
+                        CompletableFuture.supplyAsync(() -> target.mirror("switch", "--dry-run", "--quiet-ms", "200"));
+                while (!report.isDone()) {
+                    MirrorClients.write(producer, partition, "v", 1);
+                }
+                assertThat(report.get())
+                        .contains("It would fail now. Producers still write at the source; stop them first: busy.");
+            });
+        }
+    }
+
+    @Test
+    void continuesAfterARestartAndAfterAStop() throws Exception {
+        TopicPartition partition = source.topic("resumed", 1);
+        source.write(partition, "a", 10);
+        mirror("resumed");
+        target.awaitCopy("resumed");
+        node.restart();
+        source.write(partition, "b", 10);
+        target.awaitCopy("resumed");
+        assertThat(target.mirror("stop")).contains("read-only: 1 topic");
+        source.write(partition, "c", 10);
+        assertThat(target.mirror("status")).containsPattern("resumed +stopped");
+        assertThat(target.rejected("switch")).contains("The mirror is stopped");
+        mirror("resumed");
+        assertSameBatches(partition);
+        target.mirror("stop", "--delete");
+        assertThat(target.admin.listTopics().names().get()).doesNotContain("resumed");
+        assertThat(source.read(partition)).hasSize(30);
+    }
+
+    @Test
+    void aForcedSwitchAbortsOpenTransactionsHere() throws Exception {
+        TopicPartition partition = source.topic("forced", 1);
+        mirror("forced");
+        try (KafkaProducer<String, String> producer =
+                source.producer("transactional.id", "forced", "transaction.timeout.ms", "600000")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "open", 3);
+            target.awaitCopy("forced");
+            target.mirror("stop");
+            producer.abortTransaction();
+        }
+        assertThat(target.mirror("switch", "--force")).contains("without the source");
+        target.write(partition, "here", 1);
+        assertThat(target.read(partition)).containsExactly("4=here0");
+    }
+
+    @Test
+    void keepsTheCopyOfATopicThatTheSourceReplaces() throws Exception {
+        TopicPartition partition = source.topic("replaced", 1);
+        source.write(partition, "old", 10);
+        mirror("replaced");
+        target.awaitCopy("replaced");
+        source.admin.deleteTopics(List.of("replaced")).all().get();
+        eventually(() -> source.topic("replaced", 1));
+        source.write(partition, "new", 2);
+        eventually(() -> assertThat(target.mirror("status")).contains("another topic replaced now"));
+        assertThat(target.rejected("switch")).contains("another topic replaced now");
+        assertThat(target.read(partition)).hasSize(10);
+        target.admin.deleteTopics(List.of("replaced")).all().get();
+        mirror("replaced");
+        target.awaitCopy("replaced");
+        assertThat(target.read(partition)).containsExactly("0=new0", "1=new1");
+    }
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.command.TypedLine;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ThrowingRunnable;
+
+/** Stock clients and commands for one side of a mirror. */
+final class MirrorClients implements AutoCloseable {
+    static final Duration PATIENCE = Duration.ofSeconds(120);
+
+    final String address;
+    final Admin admin;
+
+    MirrorClients(String address) {
+        this.address = address;
+        this.admin = Admin.create(Map.of("bootstrap.servers", address));
+    }
+
+    static void eventually(ThrowingRunnable holds) {
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(50))
+                .ignoreExceptions()
+                .untilAsserted(holds);
+    }
+
+    /** What {@code tailrace mirror} prints; it must succeed. */
+    String mirror(String... words) {
+        TypedLine line = typed(words);
+        assertThat(line.code()).as(line.complaints()).isZero();
+        return String.join("\n", line.lines());
+    }
+
+    /** Why {@code tailrace mirror} fails; it must. */
+    String rejected(String... words) {
+        TypedLine line = typed(words);
+        assertThat(line.code()).as("%s", line.lines()).isNotZero();
+        return line.complaints();
+    }
+
+    private TypedLine typed(String... words) {
+        return TypedLine.run(
+                address,
+                new byte[0],
+                Stream.concat(Stream.of("mirror"), Stream.of(words)).toArray(String[]::new));
+    }
+
+    /** Waits until the status shows no lag. */
+    void awaitCopy(String topic) {
+        eventually(() -> assertThat(mirror("status")).containsPattern("(?m)^" + topic + " +following +\\d+ +0 +-$"));
+    }
+
+    TopicPartition topic(String name, int partitions, String... settings) throws Exception {
+        Map<String, String> configs = new HashMap<>();
+        pairs(settings).forEach((key, value) -> configs.put(key, value.toString()));
+        admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1).configs(configs)))
+                .all()
+                .get();
+        TopicPartition last = new TopicPartition(name, partitions - 1);
+        eventually(() -> assertThat(end(last)).isZero());
+        return new TopicPartition(name, 0);
+    }
+
+    KafkaProducer<String, String> producer(String... settings) {
+        return new KafkaProducer<>(config(settings), new StringSerializer(), new StringSerializer());
+    }
+
+    KafkaConsumer<String, String> consumer(String... settings) {
+        Map<String, Object> config = config(settings);
+        config.putIfAbsent("enable.auto.commit", "false");
+        config.putIfAbsent("fetch.max.wait.ms", "20");
+        return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+    }
+
+    /** Writes records with the values {@code prefix0}, {@code prefix1} and so on. */
+    void write(TopicPartition partition, String prefix, int count, String... settings) throws Exception {
+        try (KafkaProducer<String, String> producer = producer(settings)) {
+            write(producer, partition, prefix, count);
+        }
+    }
+
+    static void write(KafkaProducer<String, String> producer, TopicPartition partition, String prefix, int count)
+            throws Exception {
+        var sent = IntStream.range(0, count)
+                .mapToObj(i -> producer.send(
+                        new ProducerRecord<>(partition.topic(), partition.partition(), "key" + i, prefix + i)))
+                .toList();
+        producer.flush();
+        for (var one : sent) {
+            one.get();
+        }
+    }
+
+    /** All committed records, as {@code offset=value}. */
+    List<String> read(TopicPartition partition) {
+        try (KafkaConsumer<String, String> consumer =
+                consumer("isolation.level", "read_committed", "auto.offset.reset", "earliest")) {
+            consumer.assign(List.of(partition));
+            long end = consumer.endOffsets(List.of(partition)).get(partition);
+            long deadline = System.nanoTime() + PATIENCE.toNanos();
+            List<String> records = new ArrayList<>();
+            while (consumer.position(partition) < end) {
+                assertThat(System.nanoTime()).as("time to read " + partition).isLessThan(deadline);
+                consumer.poll(Duration.ofMillis(20)).forEach(it -> records.add(it.offset() + "=" + it.value()));
+            }
+            return records;
+        }
+    }
+
+    long start(TopicPartition partition) throws Exception {
+        return admin.listOffsets(Map.of(partition, OffsetSpec.earliest()))
+                .partitionResult(partition)
+                .get()
+                .offset();
+    }
+
+    long end(TopicPartition partition) throws Exception {
+        return admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
+                .partitionResult(partition)
+                .get()
+                .offset();
+    }
+
+    void commit(String group, TopicPartition partition, long offset) throws Exception {
+        admin.alterConsumerGroupOffsets(group, Map.of(partition, new OffsetAndMetadata(offset, "at " + offset)))
+                .all()
+                .get();
+    }
+
+    Map<TopicPartition, OffsetAndMetadata> committed(String group) throws Exception {
+        return admin.listConsumerGroupOffsets(group)
+                .partitionsToOffsetAndMetadata()
+                .get();
+    }
+
+    String setting(String topic, String name) throws Exception {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        return admin.describeConfigs(List.of(resource))
+                .all()
+                .get()
+                .get(resource)
+                .get(name)
+                .value();
+    }
+
+    /** The bytes of each batch in the partition's files that ends at {@code from} or later. */
+    static List<ByteBuffer> batches(Path data, TopicPartition partition, long from) throws IOException {
+        List<ByteBuffer> batches = new ArrayList<>();
+        try (Stream<Path> files = Files.list(data.resolve(partition.toString()))) {
+            for (Path segment :
+                    files.filter(it -> it.toString().endsWith(".log")).sorted().toList()) {
+                ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
+                for (RecordBatchView batch = new RecordBatchView().over(bytes); batch.next(); ) {
+                    if (batch.lastOffset() >= from) {
+                        batches.add(bytes.slice(batch.position(), batch.sizeInBytes()));
+                    }
+                }
+            }
+        }
+        return batches;
+    }
+
+    private Map<String, Object> config(String... settings) {
+        Map<String, Object> config = pairs(settings);
+        config.put("bootstrap.servers", address);
+        return config;
+    }
+
+    private static Map<String, Object> pairs(String... settings) {
+        Map<String, Object> pairs = new HashMap<>();
+        for (int i = 0; i < settings.length; i += 2) {
+            pairs.put(settings[i], settings[i + 1]);
+        }
+        return pairs;
+    }
+
+    @Override
+    public void close() {
+        admin.close(Duration.ZERO);
+    }
+}

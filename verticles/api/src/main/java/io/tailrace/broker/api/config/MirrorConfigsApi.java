@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.config;
+
+import io.tailrace.broker.api.Permissions;
+import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.broker.request.Authorizer;
+import io.tailrace.broker.request.KafkaApi;
+import io.tailrace.broker.request.RequestContext;
+import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.protocol.mirror.MirrorProtocol;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Passes configuration requests about the mirror ({@link MirrorProtocol}) to it, and all others to the API that it wraps.
+ *
+ * <p>The state needs DESCRIBE_CONFIGS on the cluster. Commands need ALTER_CONFIGS and ALTER, because a mirror creates rules.
+ */
+public record MirrorConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Mirror mirror, Authorizer authorizer)
+        implements KafkaApi<Q> {
+    /** The cluster's mirror. Its futures never fail. */
+    public interface Mirror {
+        /** @param isFromNode whether another node has passed the request on */
+        Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode);
+
+        Future<IncrementalAlterConfigsResponseData> command(
+                IncrementalAlterConfigsRequestData request, boolean isFromNode);
+    }
+
+    /** The API, wrapped if it is one of the two. */
+    public static <Q extends ApiMessage> KafkaApi<Q> around(KafkaApi<Q> api, Mirror mirror, Authorizer authorizer) {
+        return api.key() == ApiKeys.DESCRIBE_CONFIGS || api.key() == ApiKeys.INCREMENTAL_ALTER_CONFIGS
+                ? new MirrorConfigsApi<>(api, mirror, authorizer)
+                : api;
+    }
+
+    @Override
+    public ApiKeys key() {
+        return api.key();
+    }
+
+    @Override
+    public short lowestVersion() {
+        return api.lowestVersion();
+    }
+
+    @Override
+    public short highestVersion() {
+        return api.highestVersion();
+    }
+
+    @Override
+    public long answerBytes(RequestContext context, Q request) {
+        return api.answerBytes(context, request);
+    }
+
+    @Override
+    public Future<? extends ApiMessage> handle(RequestContext context, Q request) {
+        Outcome denied =
+                Outcome.refused(Errors.CLUSTER_AUTHORIZATION_FAILED, Errors.CLUSTER_AUTHORIZATION_FAILED.message());
+        if (request instanceof DescribeConfigsRequestData it
+                && it.resources().size() == 1
+                && it.resources().getFirst().resourceType() == MirrorProtocol.RESOURCE_TYPE) {
+            return new Permissions(authorizer, context).onCluster(AclOperation.DESCRIBE_CONFIGS)
+                    ? mirror.describe(it, isFromNode(context))
+                    : Future.succeededFuture(described(it, denied, List.of()));
+        }
+        if (request instanceof IncrementalAlterConfigsRequestData it
+                && it.resources().size() == 1
+                && it.resources().iterator().next().resourceType() == MirrorProtocol.RESOURCE_TYPE) {
+            Permissions sender = new Permissions(authorizer, context);
+            return sender.onCluster(AclOperation.ALTER_CONFIGS) && sender.onCluster(AclOperation.ALTER)
+                    ? mirror.command(it, isFromNode(context))
+                    : Future.succeededFuture(reported(it, denied));
+        }
+        return api.handle(context, request);
+    }
+
+    private static boolean isFromNode(RequestContext context) {
+        return context.principal().getPrincipalType().equals(NodeApis.NODE.getPrincipalType());
+    }
+
+    /** The response with these rows. */
+    public static DescribeConfigsResponseData described(
+            DescribeConfigsRequestData request, Outcome outcome, List<Map.Entry<String, String>> rows) {
+        return new DescribeConfigsResponseData()
+                .setResults(List.of(new DescribeConfigsResult()
+                        .setResourceType(MirrorProtocol.RESOURCE_TYPE)
+                        .setResourceName(request.resources().getFirst().resourceName())
+                        .setErrorCode(outcome.error().code())
+                        .setErrorMessage(outcome.message())
+                        .setConfigs(rows.stream()
+                                .map(row -> new DescribeConfigsResourceResult()
+                                        .setName(row.getKey())
+                                        .setValue(row.getValue()))
+                                .toList())));
+    }
+
+    /** The response to a command; the outcome's message is the report. */
+    public static IncrementalAlterConfigsResponseData reported(
+            IncrementalAlterConfigsRequestData request, Outcome outcome) {
+        AlterConfigsResource command = request.resources().iterator().next();
+        return new IncrementalAlterConfigsResponseData()
+                .setResponses(List.of(new AlterConfigsResourceResponse()
+                        .setResourceType(command.resourceType())
+                        .setResourceName(command.resourceName())
+                        .setErrorCode(outcome.error().code())
+                        .setErrorMessage(outcome.message())));
+    }
+}

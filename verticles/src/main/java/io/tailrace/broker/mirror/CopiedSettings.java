@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.tailrace.cluster.config.TopicConfigs;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+
+/**
+ * The settings that a copy gets from its original.
+ *
+ * @param wanted by name; empty for a setting that is left to this cluster's default
+ * @param rejected settings of the original that this cluster does not have, as {@code name=value}
+ */
+record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejected) {
+    /** These decide which records a topic accepts and keeps, so a default of the source counts too. Defaults about disks and replicas stay this cluster's. */
+    private static final Set<String> INHERITED = Set.of(
+            TopicConfig.CLEANUP_POLICY_CONFIG,
+            TopicConfig.RETENTION_MS_CONFIG,
+            TopicConfig.RETENTION_BYTES_CONFIG,
+            TopicConfig.DELETE_RETENTION_MS_CONFIG,
+            TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
+            TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
+            TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
+            TopicConfig.COMPRESSION_TYPE_CONFIG,
+            TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG,
+            TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
+            TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG);
+
+    /** These name brokers or storage of the source. */
+    private static final Pattern OF_THE_SOURCE =
+            Pattern.compile("remote[.].*|local[.].*|.*[.]throttled[.]replicas|replication[.]factor");
+
+    static CopiedSettings of(List<DescribeConfigsResourceResult> original, Map<String, String> defaults) {
+        CopiedSettings settings = new CopiedSettings(new TreeMap<>(), new ArrayList<>());
+        for (DescribeConfigsResourceResult it : original) {
+            boolean isSet = it.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id();
+            boolean counts = it.value() != null
+                    && (isSet || (INHERITED.contains(it.name()) && !it.value().equals(defaults.get(it.name()))));
+            if (counts && isAccepted(it.name(), it.value())) {
+                settings.wanted.put(it.name(), Optional.of(it.value()));
+            } else if (counts) {
+                settings.rejected.add(it.name() + "=" + it.value());
+            } else if (defaults.containsKey(it.name())
+                    && !OF_THE_SOURCE.matcher(it.name()).matches()) {
+                settings.wanted.put(it.name(), Optional.empty());
+            }
+        }
+        return settings;
+    }
+
+    private static boolean isAccepted(String name, String value) {
+        try {
+            TopicConfigs.SCHEMA.parse(name, value);
+            return !OF_THE_SOURCE.matcher(name).matches();
+        } catch (ConfigException unknown) {
+            return false;
+        }
+    }
+
+    /** For a new topic. */
+    Map<String, Optional<String>> initial() {
+        Map<String, Optional<String>> set = new TreeMap<>(wanted);
+        set.values().removeIf(Optional::isEmpty);
+        return set;
+    }
+
+    /** For a topic that has {@code current}. */
+    List<ControllerRequest.ConfigChange> changes(Map<String, String> current) {
+        return wanted.entrySet().stream()
+                .filter(it -> !it.getValue().equals(Optional.ofNullable(current.get(it.getKey()))))
+                .map(it -> new ControllerRequest.ConfigChange(
+                        it.getValue().isPresent()
+                                ? ControllerRequest.ConfigOperation.SET
+                                : ControllerRequest.ConfigOperation.DELETE,
+                        it.getKey(),
+                        it.getValue()))
+                .toList();
+    }
+}

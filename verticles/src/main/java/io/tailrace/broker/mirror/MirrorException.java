@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import java.io.IOException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Why a step of the mirror failed, in a sentence for the operator. */
+final class MirrorException extends RuntimeException {
+    private static final int LONGEST_REASON = 2_000;
+
+    private final boolean isPassing;
+
+    private MirrorException(String sentence, boolean isPassing) {
+        super(sentence, null, false, false);
+        this.isPassing = isPassing;
+    }
+
+    MirrorException(String sentence) {
+        this(sentence, false);
+    }
+
+    /** A failure that another attempt may not have. */
+    static MirrorException passing(String sentence) {
+        return new MirrorException(sentence, true);
+    }
+
+    /** Throws the error of a response, if it has one. */
+    static void check(String subject, short code, @Nullable String message) {
+        Errors error = Errors.forCode(code);
+        if (error != Errors.NONE) {
+            throw new MirrorException(
+                    subject + ": " + (message == null || message.isBlank() ? error.message() : message),
+                    error.exception() instanceof RetriableException);
+        }
+    }
+
+    static boolean isPassing(Throwable failure) {
+        return failure instanceof MirrorException it
+                ? it.isPassing
+                : failure instanceof RetriableException || failure instanceof IOException;
+    }
+
+    /** One line of bounded length. */
+    static String reason(Throwable failure) {
+        String text = (failure.getMessage() == null ? failure.toString() : failure.getMessage())
+                .replaceAll("\\p{Cntrl}+", " ");
+        return text.length() > LONGEST_REASON ? text.substring(0, LONGEST_REASON) + "..." : text;
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+
+/** The source or this cluster, as far as both answer the same requests. */
+interface MirrorSide {
+    /** The broker that leads a partition, or -1, and its epoch, or -1. */
+    record Leader(int node, int epoch) {}
+
+    /** Which offset of a partition. */
+    enum Bound {
+        START,
+        END,
+        /** The first offset of the oldest open transaction, or the end. */
+        STABLE_END
+    }
+
+    /** The offsets that the leaders returned, and why others are missing. */
+    record Offsets(Map<TopicPartition, Long> known, Map<TopicPartition, String> missing) {
+        /** Throws unless all are known. */
+        Map<TopicPartition, Long> all() {
+            if (!missing.isEmpty()) {
+                Map.Entry<TopicPartition, String> first =
+                        missing.entrySet().iterator().next();
+                throw MirrorException.passing(first.getKey() + " has no offset: " + first.getValue());
+            }
+            return known;
+        }
+    }
+
+    /** The sum of the offsets of each topic. */
+    static Map<String, Long> byTopic(Map<TopicPartition, Long> offsets) {
+        Map<String, Long> sums = new HashMap<>();
+        offsets.forEach((partition, offset) -> sums.merge(partition.topic(), offset, Long::sum));
+        return sums;
+    }
+
+    <R extends ApiMessage> Future<R> ask(int node, ApiMessage request, int version);
+
+    /** Asks any broker. */
+    <R extends ApiMessage> Future<R> askAny(ApiMessage request, int version);
+
+    /** Never fails. */
+    default Future<Offsets> offsets(Map<TopicPartition, Leader> partitions, Bound bound) {
+        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>());
+        Map<Integer, Map<String, ListOffsetsTopic>> byNode = new HashMap<>();
+        partitions.forEach((partition, leader) -> byNode.computeIfAbsent(leader.node(), any -> new HashMap<>())
+                .computeIfAbsent(partition.topic(), name -> new ListOffsetsTopic().setName(name))
+                .partitions()
+                .add(new ListOffsetsPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setCurrentLeaderEpoch(leader.epoch())
+                        .setTimestamp(
+                                bound == Bound.START
+                                        ? ListOffsetsRequest.EARLIEST_TIMESTAMP
+                                        : ListOffsetsRequest.LATEST_TIMESTAMP)));
+        return MirrorSteps.each(
+                        byNode.entrySet(),
+                        node -> offsets(
+                                node.getKey(), List.copyOf(node.getValue().values()), bound, offsets))
+                .map(offsets);
+    }
+
+    private Future<Offsets> offsets(int node, List<ListOffsetsTopic> topics, Bound bound, Offsets into) {
+        ListOffsetsRequestData request = new ListOffsetsRequestData()
+                .setReplicaId(-1)
+                .setIsolationLevel((byte) (bound == Bound.STABLE_END ? 1 : 0))
+                .setTopics(topics);
+        Future<ListOffsetsResponseData> asked =
+                node < 0 ? Future.failedFuture("it has no leader") : ask(node, request, 6);
+        return asked.map(response -> {
+                    response.topics().forEach(topic -> topic.partitions().forEach(found -> {
+                        TopicPartition partition = new TopicPartition(topic.name(), found.partitionIndex());
+                        if (found.errorCode() == 0) {
+                            into.known().put(partition, found.offset());
+                        } else {
+                            into.missing()
+                                    .put(
+                                            partition,
+                                            Errors.forCode(found.errorCode()).message());
+                        }
+                    }));
+                    return into;
+                })
+                .otherwise(failure -> {
+                    topics.forEach(topic -> topic.partitions().forEach(it -> into.missing()
+                            .put(
+                                    new TopicPartition(topic.name(), it.partitionIndex()),
+                                    MirrorException.reason(failure))));
+                    return into;
+                });
+    }
+}

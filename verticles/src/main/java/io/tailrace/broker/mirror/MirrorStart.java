@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.MirrorChange;
+import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.ProducerIdRanges;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+
+/** Checks the settings of a new mirror against the source, and stores them. */
+record MirrorStart(Vertx vertx, OwnCluster own) {
+    /** @param producerId one that the source has handed out; 0 if it denies that, as the ids of any Kafka are in the first range */
+    private record Probe(MirrorSettings settings, long producerId) {}
+
+    /** Returns the report. */
+    Future<List<String>> run(MirrorSettings settings) {
+        ControllerRequest.FeatureUpdate knownToAll = new ControllerRequest.FeatureUpdate(
+                MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
+        return own.change(new ControllerRequest.UpdateFeatures(List.of(knownToAll), true))
+                .compose(able -> logIn(settings)
+                        .recover(failure -> Future.failedFuture(new MirrorException(
+                                "Cannot use the source " + settings.source() + ": " + explain(failure)))))
+                .compose(this::define);
+    }
+
+    private static String explain(Throwable failure) {
+        return MirrorException.reason(failure)
+                + (failure instanceof DisconnectException
+                        ? ". If it needs TLS or a login, add --source-tls or --source-login."
+                        : "");
+    }
+
+    /** The password itself goes only to a source that has no SCRAM. */
+    private Future<Probe> logIn(MirrorSettings settings) {
+        if (!settings.mechanism().equals(MirrorSettings.ANY_MECHANISM)) {
+            return probe(settings);
+        }
+        return probe(settings.withMechanism("SCRAM-SHA-512"))
+                .recover(first -> !(first instanceof AuthenticationException)
+                        ? Future.failedFuture(first)
+                        : probe(settings.withMechanism("SCRAM-SHA-256")).recover(second -> {
+                            if (!(second instanceof UnsupportedSaslMechanismException)) {
+                                return Future.failedFuture(second);
+                            }
+                            return first instanceof UnsupportedSaslMechanismException
+                                    ? probe(settings.withMechanism("PLAIN"))
+                                    : Future.failedFuture(first);
+                        }));
+    }
+
+    private Future<Probe> probe(MirrorSettings settings) {
+        SourceCluster source = new SourceCluster(vertx, settings);
+        return source.topics(List.of())
+                .compose(topics -> source.<InitProducerIdResponseData>askAny(
+                                new InitProducerIdRequestData().setTransactionalId(null), 4)
+                        .map(given ->
+                                new Probe(settings.withClusterId(topics.clusterId()), Math.max(0, given.producerId()))))
+                .onComplete(done -> source.close());
+    }
+
+    /** Producer ids jump first, so that no producer of this cluster gets an id that the copies contain. */
+    private Future<List<String>> define(Probe probe) {
+        ClusterImage image = own.image();
+        Optional<MirrorSettings> before = MirrorSettings.of(image);
+        if (probe.settings().clusterId().equals(Optional.of(image.clusterId()))) {
+            throw new MirrorException(
+                    "The source has this cluster's id. Name the old cluster as the source, and this one with --server.");
+        }
+        if (before.isPresent()
+                && !before.get().clusterId().equals(probe.settings().clusterId())) {
+            throw new MirrorException("This cluster mirrors " + before.get().source()
+                    + ", which is another cluster. Run tailrace mirror stop first.");
+        }
+        List<String> report =
+                new ArrayList<>(List.of("Mirroring " + probe.settings().source() + "."));
+        if (image.nextProducerId() > 0 && image.nextProducerId() < ProducerIdRanges.firstAbove(probe.producerId())) {
+            report.add(
+                    "Producers that used this cluster before may share ids with the source's. Before they write to switched topics, restart them,"
+                            + " and give transactional ones a new transactional.id.");
+        }
+        return own.change(new ControllerRequest.RaiseEpochs(List.of(), probe.producerId()))
+                .compose(raised ->
+                        own.change(new MirrorChange.Define(probe.settings().values())))
+                .map(report);
+    }
+}

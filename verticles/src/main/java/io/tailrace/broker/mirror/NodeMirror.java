@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.api.config.MirrorConfigsApi;
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.Outcome;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.NotControllerException;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The mirror on one node: starts and ends its parts as the metadata changes, and passes requests to the controller's node. Without a mirror it has no timer,
+ * connection or metric.
+ *
+ * <p>Safe from any thread.
+ */
+public final class NodeMirror implements MirrorConfigsApi.Mirror {
+    static final int DESCRIBE_VERSION = 4;
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeMirror.class);
+    private static final int COMMAND_VERSION = 1;
+    private static final long ROUND_MS = 5_000;
+
+    /** The parts of one definition of the mirror. */
+    private record Running(SourceCluster source, RecordCopier copier, MirrorRounds rounds, long timer) {}
+
+    private final VertxInternal vertx;
+    private final ContextInternal context;
+    private final Bus bus;
+    private final OwnCluster own;
+    private final MeterRegistry registry;
+    private final MirrorCommands commands;
+    private final AtomicBoolean isLookScheduled = new AtomicBoolean();
+    private volatile @Nullable Running running;
+    private volatile boolean isClosed;
+    private @Nullable MirrorMeters meters;
+
+    private NodeMirror(Vertx vertx, Bus bus, OwnCluster own, MeterRegistry registry) {
+        this.vertx = (VertxInternal) vertx;
+        this.context = this.vertx.createEventLoopContext();
+        this.bus = bus;
+        this.own = own;
+        this.registry = registry;
+        this.commands = new MirrorCommands(vertx, own, this::rounds);
+    }
+
+    /** It runs until Vert.x closes. */
+    public static NodeMirror start(Vertx vertx, Bus bus, OwnCluster own, MeterRegistry registry) {
+        NodeMirror mirror = new NodeMirror(vertx, bus, own, registry);
+        mirror.vertx.addCloseHook(closed -> mirror.context.runOnContext(now -> {
+            mirror.isClosed = true;
+            mirror.look();
+            closed.succeed();
+        }));
+        own.metadata().onChange(mirror::onImage);
+        mirror.onImage(own.image());
+        return mirror;
+    }
+
+    private void onImage(ClusterImage image) {
+        boolean matters =
+                running != null || !image.configs(MirrorState.SETTINGS).isEmpty();
+        if (matters && !isClosed && isLookScheduled.compareAndSet(false, true)) {
+            context.runOnContext(now -> {
+                isLookScheduled.set(false);
+                look();
+            });
+        }
+    }
+
+    private void look() {
+        Optional<MirrorSettings> settings = isClosed ? Optional.empty() : MirrorSettings.of(own.image());
+        Running before = running;
+        if (before != null && !settings.equals(Optional.of(before.source().settings()))) {
+            running = null;
+            vertx.cancelTimer(before.timer());
+            before.copier().close();
+            before.source().close();
+        }
+        if (running == null && settings.isPresent()) {
+            meters = meters == null ? new MirrorMeters(registry) : meters;
+            SourceCluster source = new SourceCluster(vertx, settings.get());
+            running = new Running(
+                    source,
+                    new RecordCopier(vertx, bus, source, own, meters),
+                    new MirrorRounds(source, own),
+                    vertx.setPeriodic(ROUND_MS, due -> commands.round()));
+            onImage(own.image()); // one may have come that did not matter yet
+        }
+        Running now = running;
+        if (now != null) {
+            now.copier().onImage();
+        }
+    }
+
+    private Optional<MirrorRounds> rounds() {
+        look();
+        return Optional.ofNullable(running).map(Running::rounds);
+    }
+
+    @Override
+    public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
+        Future<DescribeConfigsResponseData> described =
+                request.resources().getFirst().resourceName().equals(MirrorStatus.PROBLEMS)
+                        ? onContext(() ->
+                                Future.succeededFuture(MirrorConfigsApi.described(request, Outcome.ok(), problems())))
+                        : atController(request, DESCRIBE_VERSION, isFromNode, () -> new MirrorStatus(own)
+                                .rows(rounds())
+                                .map(rows -> MirrorConfigsApi.described(request, Outcome.ok(), rows)));
+        return described.otherwise(failure -> MirrorConfigsApi.described(request, refusal(failure), List.of()));
+    }
+
+    private List<Map.Entry<String, String>> problems() {
+        Running now = running;
+        return now == null ? List.of() : List.copyOf(now.copier().problems().entrySet());
+    }
+
+    @Override
+    public Future<IncrementalAlterConfigsResponseData> command(
+            IncrementalAlterConfigsRequestData request, boolean isFromNode) {
+        IncrementalAlterConfigsRequestData.AlterConfigsResource command =
+                request.resources().iterator().next();
+        Map<String, String> arguments = new HashMap<>();
+        command.configs().forEach(it -> arguments.put(it.name(), Objects.requireNonNullElse(it.value(), "")));
+        return this.<IncrementalAlterConfigsResponseData>atController(
+                        request, COMMAND_VERSION, isFromNode, () -> commands.run(
+                                        command.resourceName(), arguments, request.validateOnly())
+                                .map(report -> MirrorConfigsApi.reported(
+                                        request, new Outcome(Errors.NONE, String.join("\n", report)))))
+                .otherwise(failure -> MirrorConfigsApi.reported(request, refusal(failure)));
+    }
+
+    private <R extends ApiMessage> Future<R> atController(
+            ApiMessage request, int version, boolean isFromNode, Supplier<Future<R>> here) {
+        return onContext(() -> {
+            int controller = own.image().controllerId();
+            if (controller == own.nodeId()) {
+                return here.get();
+            }
+            return isFromNode || controller < 0
+                    ? Future.failedFuture(
+                            Errors.NOT_CONTROLLER.exception("The cluster is electing a controller; try again."))
+                    : own.ask(controller, request, version);
+        });
+    }
+
+    private <R> Future<R> onContext(Supplier<Future<R>> work) {
+        Promise<R> result = vertx.getOrCreateContext().promise();
+        context.runOnContext(
+                now -> Future.succeededFuture().compose(any -> work.get()).onComplete(result));
+        return result.future();
+    }
+
+    private static Outcome refusal(Throwable failure) {
+        if (!(failure instanceof MirrorException
+                || failure instanceof KafkaException
+                || failure instanceof IOException)) {
+            LOG.error("a request to the mirror failed", failure);
+        }
+        return Outcome.refused(
+                failure instanceof NotControllerException ? Errors.NOT_CONTROLLER : Errors.INVALID_REQUEST,
+                MirrorException.reason(failure));
+    }
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.tailrace.broker.api.NodeProperties;
+import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.broker.group.CoordinatorTopics;
+import io.tailrace.broker.group.GroupCoordinators;
+import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.cluster.config.ConfigDescriptions;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.MirrorChange;
+import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** This cluster, as the mirror on one of its nodes reaches it. */
+public final class OwnCluster implements MirrorSide {
+    private static final long CONTROLLER_TIMEOUT_MS = 10_000;
+
+    private final NodeProperties node;
+    private final MetadataView metadata;
+    private final ControllerClient controller;
+    private final NodeApis nodes;
+    private final CoordinatorTopics coordinators;
+
+    public OwnCluster(
+            NodeProperties node,
+            MetadataView metadata,
+            ControllerClient controller,
+            NodeApis nodes,
+            CoordinatorTopics coordinators) {
+        this.node = node;
+        this.metadata = metadata;
+        this.controller = controller;
+        this.nodes = nodes;
+        this.coordinators = coordinators;
+    }
+
+    int nodeId() {
+        return node.nodeId();
+    }
+
+    MetadataView metadata() {
+        return metadata;
+    }
+
+    ClusterImage image() {
+        return metadata.image();
+    }
+
+    boolean isController() {
+        return image().controllerId() == nodeId();
+    }
+
+    /** What a topic without settings of its own has here. */
+    Map<String, String> topicDefaults() {
+        Map<String, String> defaults = new HashMap<>();
+        ConfigDescriptions.topic(node.layers(image()), Map.of())
+                .forEach(it -> defaults.put(it.name(), String.valueOf(it.value())));
+        return defaults;
+    }
+
+    /** The topics that a mirror has created, by name. */
+    List<TopicImage> copies() {
+        return image().topics().values().stream()
+                .filter(topic -> topic.configs().containsKey(MirrorState.KEY))
+                .sorted(Comparator.comparing(TopicImage::name))
+                .toList();
+    }
+
+    /** Those of {@link #copies} that are not switched. */
+    List<TopicImage> following() {
+        return copies().stream().filter(MirrorState::follows).toList();
+    }
+
+    /** The current leaders of these topics. */
+    Map<TopicPartition, Leader> leaders(Collection<TopicImage> topics) {
+        Map<TopicPartition, Leader> leaders = new HashMap<>();
+        ClusterImage image = image();
+        topics.forEach(known -> image.topic(known.id()).ifPresent(topic -> topic.partitions()
+                .forEach(it -> leaders.put(
+                        new TopicPartition(topic.name(), it.index()), new Leader(it.leader(), it.leaderEpoch())))));
+        return leaders;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // each API has one class of responses
+    public <R extends ApiMessage> Future<R> ask(int to, ApiMessage request, int version) {
+        return nodes.ask(to, (short) version, request)
+                .map(response -> (R) response)
+                .recover(lost -> Future.failedFuture(
+                        MirrorException.passing("Node " + to + " does not respond: " + MirrorException.reason(lost))));
+    }
+
+    @Override
+    public <R extends ApiMessage> Future<R> askAny(ApiMessage request, int version) {
+        return ask(nodeId(), request, version);
+    }
+
+    <R extends ApiMessage> Future<R> askCoordinator(String group, ApiMessage request, int version) {
+        return coordinators.find(Topic.GROUP_METADATA_TOPIC_NAME).compose(topic -> {
+            int leader = topic.map(TopicImage::partitions)
+                    .map(all -> all.get(GroupCoordinators.partitionOf(group, all.size()))
+                            .leader())
+                    .orElse(PartitionImage.NO_LEADER);
+            return leader == PartitionImage.NO_LEADER
+                    ? Future.failedFuture(MirrorException.passing("Group " + group + " has no coordinator here."))
+                    : ask(leader, request, version);
+        });
+    }
+
+    Future<Void> change(MirrorChange change) {
+        return change(new ControllerRequest.ChangeMirror(change));
+    }
+
+    /** Fails if the controller rejects the request or a part of it. */
+    Future<Void> change(ControllerRequest request) {
+        return controller.submit(request, CONTROLLER_TIMEOUT_MS).compose(reply -> outcomes(reply)
+                .filter(outcome -> !outcome.isOk())
+                .findFirst()
+                .map(outcome -> Future.<Void>failedFuture(new MirrorException(
+                        outcome.message().isEmpty() ? outcome.error().message() : outcome.message())))
+                .orElseGet(Future::succeededFuture));
+    }
+
+    private static Stream<Outcome> outcomes(ControllerReply reply) {
+        return switch (reply) {
+            case ControllerReply.Done it -> Stream.of(it.outcome());
+            case ControllerReply.Refused it -> Stream.of(it.outcome());
+            case ControllerReply.FeaturesUpdated it -> Stream.of(it.outcome());
+            case ControllerReply.TopicsDeleted it -> it.topics().stream().map(ControllerReply.DeletedTopic::outcome);
+            case ControllerReply.PartitionsCreated it ->
+                it.topics().stream().map(ControllerReply.TopicOutcome::outcome);
+            case ControllerReply.ConfigsAltered it -> it.targets().stream().map(ControllerReply.ConfigOutcome::outcome);
+            default -> throw new IllegalStateException("the mirror sends no request with the reply " + reply);
+        };
+    }
+}

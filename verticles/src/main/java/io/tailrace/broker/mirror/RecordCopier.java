@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the records of the mirrored partitions that this node leads. Followers get them as they get any others.
+ *
+ * <p>A partition is first <em>located</em>: the source names its leader, and the shard the log's end. A {@link SourceFetcher} then copies it until any error
+ * sends it back to be located again. So the logs are the only state, and a new leader continues where its log ends.
+ */
+final class RecordCopier {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordCopier.class);
+    private static final long SHORT_PAUSE_MS = 50;
+    private static final long LONG_PAUSE_MS = 1_000;
+
+    /** Elections on either side take less. */
+    private static final long WORTH_A_WARNING_MS = 5_000;
+
+    /** So that few elections at the source need a change here. */
+    private static final int EPOCHS_AHEAD = 100;
+
+    private final Vertx vertx;
+    private final Bus bus;
+    private final SourceCluster source;
+    private final OwnCluster own;
+    private final MirrorMeters meters;
+    private final Map<Integer, SourceFetcher> fetchers = new HashMap<>();
+    private final Set<Integer> fetching = new HashSet<>();
+    private Map<PartitionKey, CopiedPartition> partitions = Map.of();
+    private boolean isLocating;
+    private boolean isClosed;
+    private String warned = "";
+
+    RecordCopier(Vertx vertx, Bus bus, SourceCluster source, OwnCluster own, MirrorMeters meters) {
+        this.vertx = vertx;
+        this.bus = bus;
+        this.source = source;
+        this.own = own;
+        this.meters = meters;
+    }
+
+    void onImage() {
+        Map<PartitionKey, CopiedPartition> led = new LinkedHashMap<>();
+        for (TopicImage topic : own.following()) {
+            for (PartitionImage it : topic.partitions()) {
+                if (it.leader() == own.nodeId()) {
+                    PartitionKey key = PartitionKey.of(topic, it.index());
+                    CopiedPartition known = partitions.get(key);
+                    led.put(
+                            key,
+                            known != null && known.leaderEpoch == it.leaderEpoch()
+                                    ? known
+                                    : new CopiedPartition(topic, it.index(), it.leaderEpoch()));
+                }
+            }
+        }
+        partitions = led;
+        proceed();
+    }
+
+    void close() {
+        isClosed = true;
+        partitions = Map.of();
+        meters.show(partitions.values());
+    }
+
+    /** A problem of each topic that has had one for longer than an election takes. */
+    Map<String, String> problems() {
+        return problems(LONG_PAUSE_MS);
+    }
+
+    private Map<String, String> problems(long forMs) {
+        Map<String, String> byTopic = new TreeMap<>();
+        partitions.values().stream()
+                .filter(it -> it.hasFailedFor(forMs))
+                .forEach(it -> byTopic.putIfAbsent(it.key.topic(), it.problem));
+        return byTopic;
+    }
+
+    /** Starts all that can run and does not. */
+    private void proceed() {
+        if (isClosed) {
+            return;
+        }
+        meters.show(partitions.values());
+        partitions.values().stream()
+                .filter(it -> it.isLocated && !fetching.contains(it.sourceLeader.node()))
+                .collect(Collectors.groupingBy(it -> it.sourceLeader.node()))
+                .forEach(this::fetch);
+        List<CopiedPartition> waiting = unlocated();
+        if (!isLocating && !waiting.isEmpty()) {
+            isLocating = true;
+            boolean isStuck = waiting.stream().allMatch(it -> it.hasFailedFor(LONG_PAUSE_MS));
+            vertx.timer(isStuck ? LONG_PAUSE_MS : SHORT_PAUSE_MS)
+                    .compose(paused -> locate(unlocated()))
+                    .onComplete(done -> {
+                        isLocating = false;
+                        warn();
+                        proceed();
+                    });
+        }
+    }
+
+    private List<CopiedPartition> unlocated() {
+        return partitions.values().stream()
+                .filter(it -> !it.isLocated && !it.isFetched)
+                .toList();
+    }
+
+    private void fetch(int broker, List<CopiedPartition> some) {
+        fetching.add(broker);
+        some.forEach(it -> it.isFetched = true);
+        fetchers.computeIfAbsent(broker, first -> new SourceFetcher(vertx, bus, source, own, meters, broker))
+                .copy(some)
+                .onComplete(done -> vertx.runOnContext(next -> {
+                    some.forEach(it -> it.isFetched = false);
+                    fetching.remove(broker);
+                    proceed();
+                }));
+    }
+
+    /** Asks for the source's topic first: no log is cut for a topic that has replaced the original. */
+    private Future<?> locate(List<CopiedPartition> waiting) {
+        return source.topics(waiting.stream().map(it -> it.key.topic()).collect(Collectors.toSet()))
+                .compose(topics -> {
+                    List<CopiedPartition> found = findLeaders(waiting, topics);
+                    return raiseEpochs(found)
+                            .compose(raised -> CopiedPartition.align(bus, found, it -> -1))
+                            .compose(aligned -> findRanges(
+                                    found.stream().filter(it -> it.isOutOfRange).toList()))
+                            .onSuccess(done -> found.forEach(it -> it.isLocated = it.mayBeFetched()));
+                })
+                .onFailure(failure ->
+                        waiting.forEach(it -> it.fail("Cannot reach the source: " + MirrorException.reason(failure))));
+    }
+
+    private static List<CopiedPartition> findLeaders(List<CopiedPartition> waiting, SourceTopics topics) {
+        List<CopiedPartition> found = new ArrayList<>();
+        Map<String, Map<TopicPartition, MirrorSide.Leader>> leaders = new HashMap<>();
+        for (CopiedPartition it : waiting) {
+            try {
+                MirrorSide.Leader leader = leaders.computeIfAbsent(it.key.topic(), name -> topics.leaders(it.topic))
+                        .get(it.key.topicPartition());
+                if (leader == null || leader.node() < 0) {
+                    throw new MirrorException(it.key.topicPartition() + " has no leader at the source.");
+                }
+                it.foundAt(topics.original(it.topic).topicId(), leader);
+                found.add(it);
+            } catch (MirrorException missing) {
+                it.fail(MirrorException.reason(missing));
+            }
+        }
+        return found;
+    }
+
+    /** Replicas reject batches of a higher epoch than the partition's, and clients from the source ignore metadata with a lower one. */
+    private Future<Void> raiseEpochs(List<CopiedPartition> found) {
+        List<ControllerRequest.EpochFloor> floors = found.stream()
+                .filter(it -> it.leaderEpoch <= it.sourceLeader.epoch())
+                .map(it -> new ControllerRequest.EpochFloor(
+                        it.key.topicId(), it.key.partition(), it.sourceLeader.epoch() + EPOCHS_AHEAD))
+                .toList();
+        return floors.isEmpty() ? Future.succeededFuture() : own.change(new ControllerRequest.RaiseEpochs(floors, -1));
+    }
+
+    private Future<?> findRanges(List<CopiedPartition> outOfRange) {
+        Map<TopicPartition, MirrorSide.Leader> leaders =
+                outOfRange.stream().collect(Collectors.toMap(it -> it.key.topicPartition(), it -> it.sourceLeader));
+        return source.offsets(leaders, MirrorSide.Bound.START)
+                .compose(starts -> source.offsets(leaders, MirrorSide.Bound.END)
+                        .onSuccess(ends -> outOfRange.forEach(it -> {
+                            Long start = starts.known().get(it.key.topicPartition());
+                            Long end = ends.known().get(it.key.topicPartition());
+                            if (start != null && end != null) {
+                                it.sourceHas(start, end);
+                            }
+                        })));
+    }
+
+    private void warn() {
+        Map<String, String> problems = problems(WORTH_A_WARNING_MS);
+        String first = problems.values().stream().findFirst().orElse("");
+        if (!first.equals(warned) && !first.isEmpty()) {
+            LOG.warn("the mirror cannot copy {}: {}", MirrorSteps.some(problems.keySet()), first);
+        }
+        warned = first;
+    }
+}

@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.bus.ShardSplit;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.ProducerIdRanges;
+import io.tailrace.log.epoch.EpochEnd;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies from one broker of the source: a fetch as a consumer sends it, then an append that waits for all replicas in sync.
+ *
+ * <p>One response is in memory at a time, and the mirror is never faster than this cluster's followers.
+ */
+final class SourceFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
+    private static final int MAX_BYTES = 4 << 20;
+    private static final int MAX_WAIT_MS = 500;
+    private static final long REPLICATION_TIMEOUT_MS = 5_000;
+    private static final int LAST_WITH_NAMES = 12;
+    private static final short ACKS_ALL = -1;
+
+    private final Vertx vertx;
+    private final Bus bus;
+    private final SourceCluster source;
+    private final OwnCluster own;
+    private final MirrorMeters meters;
+    private final int broker;
+
+    /** False for brokers before Kafka 2.7. */
+    private boolean comparesEpochs = true;
+
+    private long rounds;
+
+    SourceFetcher(Vertx vertx, Bus bus, SourceCluster source, OwnCluster own, MirrorMeters meters, int broker) {
+        this.vertx = vertx;
+        this.bus = bus;
+        this.source = source;
+        this.own = own;
+        this.meters = meters;
+        this.broker = broker;
+    }
+
+    /** One round. Never fails: partitions with a problem are not located afterwards. */
+    Future<Void> copy(List<CopiedPartition> partitions) {
+        rounds++;
+        return fetch(partitions).compose(response -> take(partitions, response)).recover(failure -> {
+            partitions.forEach(it -> it.fail(
+                    "Cannot copy from broker " + broker + " of the source: " + MirrorException.reason(failure)));
+            return Future.succeededFuture();
+        });
+    }
+
+    private Future<FetchResponseData> fetch(List<CopiedPartition> partitions) {
+        List<FetchTopic> topics = new ArrayList<>();
+        for (CopiedPartition it : partitions.stream()
+                .sorted(Comparator.comparingLong(it -> it.servedAt))
+                .toList()) {
+            if (topics.isEmpty() || !topics.getLast().topic().equals(it.key.topic())) {
+                topics.add(new FetchTopic().setTopic(it.key.topic()).setTopicId(it.sourceId));
+            }
+            topics.getLast()
+                    .partitions()
+                    .add(new FetchPartition()
+                            .setPartition(it.key.partition())
+                            .setCurrentLeaderEpoch(it.sourceLeader.epoch())
+                            .setFetchOffset(it.fetchOffset())
+                            .setLastFetchedEpoch(comparesEpochs && it.comparesEpoch ? it.lastEpoch : -1)
+                            .setPartitionMaxBytes(MAX_BYTES));
+        }
+        boolean hasIds = partitions.stream().noneMatch(it -> it.sourceId.equals(Uuid.ZERO_UUID));
+        FetchRequestData request = new FetchRequestData()
+                .setMaxWaitMs(MAX_WAIT_MS)
+                .setMinBytes(1)
+                .setMaxBytes(MAX_BYTES)
+                .setTopics(topics);
+        return source.<FetchResponseData>ask(broker, request, hasIds ? LAST_WITH_NAMES + 1 : LAST_WITH_NAMES)
+                .recover(failure -> {
+                    if (failure instanceof UnsupportedVersionException && comparesEpochs) {
+                        comparesEpochs = false;
+                        return fetch(partitions);
+                    }
+                    return Future.failedFuture(failure);
+                });
+    }
+
+    private Future<Void> take(List<CopiedPartition> partitions, FetchResponseData response) {
+        MirrorException.check("Fetch", response.errorCode(), null);
+        meters.throttled(response.throttleTimeMs());
+        Map<List<?>, PartitionData> found = new HashMap<>();
+        response.responses().forEach(topic -> topic.partitions()
+                .forEach(it -> found.put(
+                        List.of(topic.topic().isEmpty() ? topic.topicId() : topic.topic(), it.partitionIndex()), it)));
+        Map<CopiedPartition, PartitionData> served = new HashMap<>();
+        Map<CopiedPartition, SourceBatches> batches = new HashMap<>();
+        List<Future<?>> prepared = new ArrayList<>();
+        for (CopiedPartition it : partitions) {
+            PartitionData data = found.getOrDefault(
+                    List.of(it.sourceId, it.key.partition()), found.get(List.of(it.key.topic(), it.key.partition())));
+            if (data != null && isServed(it, data)) {
+                served.put(it, data);
+                if (data.records() instanceof MemoryRecords records && records.sizeInBytes() > 0) {
+                    prepared.add(prepare(it, records)
+                            .onSuccess(whole -> whole.ifPresent(some -> batches.put(it, some)))
+                            .otherwise(unreadable -> {
+                                it.fail("The source's records cannot be read: " + MirrorException.reason(unreadable));
+                                return Optional.empty();
+                            }));
+                }
+            }
+        }
+        return Future.all(prepared)
+                .compose(ready -> avoidProducerIds(batches.values()))
+                .compose(raised -> followStarts(served, batches))
+                .compose(aligned -> append(batches))
+                .onSuccess(appended ->
+                        served.keySet().stream().filter(it -> it.isLocated).forEach(it -> it.problem = ""))
+                .mapEmpty();
+    }
+
+    private static boolean isServed(CopiedPartition partition, PartitionData data) {
+        Errors error = Errors.forCode(data.errorCode());
+        if (error != Errors.NONE) {
+            partition.isOutOfRange = error == Errors.OFFSET_OUT_OF_RANGE;
+            partition.fail("The source rejects the fetch: " + error.message());
+        } else if (data.divergingEpoch().endOffset() >= 0) {
+            partition.diverging = new EpochEnd(
+                    data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
+            partition.fail("The source has lost records that were copied.");
+        } else {
+            partition.sourceEnd = data.highWatermark();
+        }
+        return partition.isLocated;
+    }
+
+    private Future<Optional<SourceBatches>> prepare(CopiedPartition partition, MemoryRecords records) {
+        long offset = partition.fetchOffset();
+        int epoch = partition.lastEpoch;
+        return Future.succeededFuture()
+                .compose(now -> SourceBatches.hasOldFormat(records)
+                        ? vertx.executeBlocking(() -> SourceBatches.of(records, offset, epoch), false)
+                        : Future.succeededFuture(SourceBatches.of(records, offset, epoch)));
+    }
+
+    /** The start of the mirror has raised the ids already, unless the source denied it a producer id. */
+    private Future<Void> avoidProducerIds(Collection<SourceBatches> batches) {
+        long highest = batches.stream()
+                .mapToLong(SourceBatches::highestProducerId)
+                .max()
+                .orElse(-1);
+        return ProducerIdRanges.firstAbove(highest) > own.image().nextProducerId()
+                ? own.change(new ControllerRequest.RaiseEpochs(List.of(), highest))
+                : Future.succeededFuture();
+    }
+
+    /** Deletes what the source has deleted. A log that skips ahead restarts at a whole batch, also if the source starts inside it. */
+    private Future<?> followStarts(
+            Map<CopiedPartition, PartitionData> served, Map<CopiedPartition, SourceBatches> batches) {
+        Map<CopiedPartition, Long> starts = new HashMap<>();
+        served.forEach((it, data) -> {
+            SourceBatches first = batches.get(it);
+            if (it.skipTo > it.endOffset && (first != null || data.highWatermark() <= it.skipTo)) {
+                starts.put(it, first == null ? it.skipTo : Math.min(it.skipTo, first.firstOffset()));
+                if (it.endOffset > 0) {
+                    LOG.warn(
+                            "{}: the source has deleted offsets {} to {} before the mirror could copy them",
+                            it.key.topicPartition(),
+                            it.endOffset,
+                            it.skipTo - 1);
+                }
+            } else if (Math.min(data.logStartOffset(), it.endOffset) > it.startOffset) {
+                starts.put(it, Math.min(data.logStartOffset(), it.endOffset));
+            }
+        });
+        return CopiedPartition.align(bus, starts.keySet(), it -> starts.getOrDefault(it, -1L));
+    }
+
+    private Future<?> append(Map<CopiedPartition, SourceBatches> batches) {
+        ShardSplit<Append.Part, Map.Entry<CopiedPartition, SourceBatches>> split = new ShardSplit<>(bus);
+        batches.forEach((it, some) -> {
+            if (it.isLocated) {
+                it.servedAt = rounds;
+                split.add(
+                        it.key,
+                        new Append.Part(it.key, it.leaderEpoch, some.bytes().duplicate()),
+                        Map.entry(it, some));
+            }
+        });
+        long deadlineMs = System.currentTimeMillis() + REPLICATION_TIMEOUT_MS;
+        return split.ask(
+                parts -> new Append(Append.Origin.MIRROR, ACKS_ALL, deadlineMs, parts),
+                Append.Reply::results,
+                (sent, result) -> appended(sent.getKey(), sent.getValue(), result),
+                (sent, error) -> sent.getKey().failHere(error));
+    }
+
+    private void appended(CopiedPartition partition, SourceBatches batches, Append.Result result) {
+        if (result.error() == Errors.NONE) {
+            partition.endOffset = batches.endOffset();
+            partition.lastEpoch = batches.lastEpoch();
+            partition.comparesEpoch = true;
+            meters.copied(batches.bytes().remaining());
+        } else if (result.message() != null) {
+            partition.fail("This cluster rejects the source's records: " + result.message());
+        } else {
+            partition.failHere(result.error());
+        }
+    }
+}
