@@ -47,7 +47,8 @@ public final class RegistryState {
     /** See {@link SchemaLookup#byId}. */
     public Optional<StoredSchema> byId(String subject, int id) {
         Optional<StoredSchema> own = inContext(SubjectName.contextOf(subject), id);
-        if (SubjectName.isQualified(subject) || highestIds.size() == 1 && own.isPresent()) {
+        if (SubjectName.isQualified(subject)
+                || (own.isPresent() && (highestIds.size() == 1 || isOf(subject, own.get())))) {
             return own;
         }
         // Several contexts may have this id: one that has it under the subject comes first.
@@ -55,11 +56,14 @@ public final class RegistryState {
                 .flatMap(context -> inContext(context, id).stream())
                 .toList();
         return all.stream()
-                .filter(schema -> versions(SubjectName.in(schema.context(), subject)).stream()
-                        .anyMatch(version -> version.schema() == schema))
+                .filter(schema -> isOf(subject, schema))
                 .findFirst()
                 .or(() -> own)
                 .or(() -> all.stream().findFirst());
+    }
+
+    private boolean isOf(String subject, StoredSchema schema) {
+        return versions(SubjectName.in(schema.context(), subject)).stream().anyMatch(it -> it.schema() == schema);
     }
 
     Optional<StoredSchema> inContext(String context, int id) {

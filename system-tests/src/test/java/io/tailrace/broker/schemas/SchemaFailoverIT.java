@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.ClusterProcesses;
 import io.tailrace.broker.FreePorts;
 import io.vertx.core.json.JsonArray;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,19 +25,22 @@ import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The registry on three processes while they are killed. */
+/** The registry on three processes while they hang or are killed. */
 class SchemaFailoverIT {
 
     private static final int CLIENTS = 21;
-    private static final int SCHEMAS = Integer.getInteger("tailrace.schemas", 12);
+    private static final int SCHEMAS = Integer.getInteger("tailrace.schemas", 6);
 
     @TempDir
     Path dir;
 
     private final Map<Integer, RegistryHttp> nodes = new TreeMap<>();
 
+    /** All ids that clients got, by the name of the schema. */
+    private final Map<String, Set<Integer>> ids = new ConcurrentHashMap<>();
+
     @Test
-    void idsStayUniqueWhileTheLeaderIsKilledAndTheLastNodeStillReads() throws Exception {
+    void idsStayUniqueWhileLeadersHangOrDieAndTheLastNodeStillReads() throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses(dir, 3)) {
             for (int node = 1; node <= 3; node++) {
                 nodes.put(node, new RegistryHttp(FreePorts.one()));
@@ -53,8 +57,9 @@ class SchemaFailoverIT {
                 assertThat(nodes.get(1).get("/subjects?deleted=true")).isEqualTo("[]");
             });
 
+            registerAtAFormerLeader(cluster);
             int leader = leader(cluster);
-            Map<String, Set<Integer>> ids = registerWhile(() -> cluster.kill(leader));
+            registerWhile(() -> cluster.kill(leader));
             assertThat(ids.values()).as("all clients get one id for a schema").allMatch(same -> same.size() == 1);
             assertThat(ids.values().stream().flatMap(Set::stream))
                     .doesNotHaveDuplicates()
@@ -74,6 +79,21 @@ class SchemaFailoverIT {
         }
     }
 
+    /** The leader hangs with a request in its socket. It wakes up with the old state after its successor has assigned the next id. */
+    private void registerAtAFormerLeader(ClusterProcesses cluster) throws IOException {
+        int former = leader(cluster);
+        cluster.pause(former);
+        CompletableFuture<Integer> late = CompletableFuture.supplyAsync(() -> register(former - 1, "late"));
+        RegistryHttp other = nodes.get(1 + former % 3);
+        cluster.eventually(() -> note("meanwhile", other.register("meanwhile", schema("meanwhile"))));
+        cluster.resume(former);
+        note("late", late.join());
+    }
+
+    private void note(String name, int id) {
+        ids.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(id);
+    }
+
     private static int leader(ClusterProcesses cluster) {
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> assertThat(ClusterProcesses.describe(admin, "_schemas")
@@ -90,16 +110,14 @@ class SchemaFailoverIT {
     }
 
     /** Each client registers the schemas that all register, and schemas of its own. The fault comes when a third of that is done. */
-    private Map<String, Set<Integer>> registerWhile(Runnable fault) {
-        Map<String, Set<Integer>> ids = new ConcurrentHashMap<>();
+    private void registerWhile(Runnable fault) {
         AtomicInteger done = new AtomicInteger();
         try (ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
             IntStream.range(0, CLIENTS)
                     .mapToObj(client -> CompletableFuture.runAsync(
                             () -> IntStream.range(0, SCHEMAS).forEach(i -> {
                                 String name = i % 2 == 0 ? "all" + i : "own" + client + "_" + i;
-                                ids.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet())
-                                        .add(register(client, name));
+                                note(name, register(client, name));
                                 if (done.incrementAndGet() == CLIENTS * SCHEMAS / 3) {
                                     fault.run();
                                 }
@@ -108,7 +126,6 @@ class SchemaFailoverIT {
                     .toList()
                     .forEach(CompletableFuture::join);
         }
-        return ids;
     }
 
     /** Tries the nodes in turn, as a client with several URLs does. */

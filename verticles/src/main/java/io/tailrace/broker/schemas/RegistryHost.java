@@ -2,6 +2,7 @@
 package io.tailrace.broker.schemas;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryRecord;
@@ -70,12 +71,16 @@ final class RegistryHost {
                         .transform(any -> Future.succeededFuture(outcome.response())));
     }
 
-    /** A producer or an operator may have created the topic with other settings. */
+    /** A producer or an operator may have created the topic with other settings. A mirrored one has its writer elsewhere. */
     private static TopicImage usable(TopicImage topic) {
         String policy = topic.configs().getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "");
         if (topic.partitions().size() != 1 || !policy.strip().equals(TopicConfig.CLEANUP_POLICY_COMPACT)) {
             throw RegistryError.STORE_FAILED.because("The topic " + RegistryRecord.TOPIC
                     + " must have one partition and cleanup.policy=compact, or schemas get lost");
+        }
+        if (MirrorState.follows(topic)) {
+            throw RegistryError.NOT_PERMITTED.because("The topic " + RegistryRecord.TOPIC
+                    + " is mirrored from another cluster; change schemas there until the switch");
         }
         return topic;
     }
