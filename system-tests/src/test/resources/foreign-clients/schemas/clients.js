@@ -40,10 +40,10 @@ function confluent() {
 
 function kafkajs() {
   const { SchemaRegistry } = require('@kafkajs/confluent-schema-registry');
-  const registry = () => new SchemaRegistry({ host: url }, { PROTOBUF: { messageName: 'shop.Order' } });
+  const registry = () => new SchemaRegistry({ host: url });
   return {
     async write(type, topic) {
-      await new SchemaRegistry({ host: url }).register({ type, schema: SCHEMAS[type].address }, { subject: `address-${type}` });
+      await registry().register({ type, schema: SCHEMAS[type].address }, { subject: `address-${type}` });
       const { id } = await registry().register({ type, schema: SCHEMAS[type].order, references: references(type) }, { subject: `${topic}-value` });
       return registry().encode(id, ORDER);
     },

@@ -94,11 +94,19 @@ record SchemaOffer(SchemaContent sent, SchemaContent content, ParsedSchema parse
         }
         try {
             ParsedSchema other = call.parsed().get(call.state(), schema);
-            return isInlined
-                    ? other.inlinedText().equals(parsed.inlinedText())
-                    : content.text().equals(isNormalized ? other.normalizedText() : other.text());
+            if (isInlined) {
+                return other.inlinedText().equals(parsed.inlinedText());
+            }
+            return isNormalized || isDescriptor()
+                    ? other.normalizedText().equals(parsed.normalizedText())
+                    : other.text().equals(content.text());
         } catch (RegistryException unusable) {
             return false; // the offered schema parses, so it is another one
         }
+    }
+
+    /** A descriptor in base64 has full type names, whatever its source file had. Only its normal form matches the text of that file. */
+    private boolean isDescriptor() {
+        return sent.type() == SchemaType.PROTOBUF && sent.text().indexOf(' ') < 0;
     }
 }

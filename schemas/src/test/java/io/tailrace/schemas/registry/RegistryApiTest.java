@@ -134,6 +134,29 @@ class RegistryApiTest {
     }
 
     @Test
+    void protobufComesAndGoesAsTextOrDescriptor() {
+        String type = "'schemaType':'PROTOBUF'";
+        assertThat(registry.register("s", "syntax = \"proto3\"; message Order { Order next = 1; } // new", type))
+                .isEqualTo(1);
+        assertThat(registry.send("GET /schemas/ids/1")).contains("\"schemaType\":\"PROTOBUF\"", "message Order");
+        String descriptor = registry.send("GET /schemas/ids/1/schema?format=serialized");
+        assertThat(descriptor).isBase64();
+        assertThat(registry.send("POST /subjects/s", body(descriptor, type))).contains("\"id\":1");
+        assertThat(registry.register("s", V1)).isEqualTo(40901);
+    }
+
+    @Test
+    void theLenientPolicyAllowsANewJsonProperty() {
+        String type = "'schemaType':'JSON'";
+        String wider = "{\"type\":\"object\",\"properties\":{\"id\":{\"type\":\"integer\"}}}";
+        assertThat(registry.register("s", "{\"type\": \"object\"}", type)).isEqualTo(1);
+        assertThat(registry.register("s", wider, type)).isEqualTo(40901);
+        assertThat(registry.put("/config/s", "{'compatibilityPolicy':'LOOSE'}")).isEqualTo("42203");
+        registry.put("/config/s", "{'compatibilityPolicy':'LENIENT'}");
+        assertThat(registry.register("s", wider, type)).isEqualTo(2);
+    }
+
+    @Test
     void anIncompatibleSchemaIsRejectedWithFieldAndVersion() {
         twoVersions();
         RegistryResponse response =

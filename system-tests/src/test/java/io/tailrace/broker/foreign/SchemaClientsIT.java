@@ -41,7 +41,8 @@ final class SchemaClientsIT {
             "kafkajs", List.of("node", "clients.js", "kafkajs"),
             "java",
                     List.of(
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
                             "-Dstdout.encoding=UTF-8",
                             "-cp",
                             FLINK + ".jar" + File.pathSeparator + "slf4j-api.jar",
@@ -100,13 +101,20 @@ final class SchemaClientsIT {
     @ParameterizedTest
     @ValueSource(strings = {"python", "confluent", "kafkajs", "java"})
     void readsWhatAllClientsWrote(String client) throws Exception {
-        List<String> readable = RECORDS.stream().filter(record -> reads(client, record)).toList();
+        List<String> readable =
+                RECORDS.stream().filter(record -> reads(client, record)).toList();
         Path file = Files.write(dir.resolve(client), readable);
         assertThat(run(client, "read", url(), file.toString()))
-                .isEqualTo(readable.stream().map(record -> record.replaceFirst("\\w+$", "Köln")).toList());
+                .isEqualTo(readable.stream()
+                        .map(record -> record.replaceFirst("\\w+$", "Köln"))
+                        .toList());
     }
 
+    /** kafkajs' client omits the message index of Protobuf records, which the others need. */
     private static boolean reads(String client, String record) {
+        if (record.startsWith("PROTOBUF kafkajs")) {
+            return client.equals("kafkajs");
+        }
         return !client.equals("java") || record.startsWith("AVRO");
     }
 
@@ -120,7 +128,10 @@ final class SchemaClientsIT {
     }
 
     private static List<String> run(String client, String... args) throws Exception {
-        String[] command = Stream.concat(CLIENTS.get(client).stream(), Stream.of(args)).toArray(String[]::new);
-        return new String(ForeignTools.run(dir, HOME, command).getBytes(ISO_8859_1), UTF_8).lines().toList();
+        String[] command =
+                Stream.concat(CLIENTS.get(client).stream(), Stream.of(args)).toArray(String[]::new);
+        return new String(ForeignTools.run(dir, HOME, command).getBytes(ISO_8859_1), UTF_8)
+                .lines()
+                .toList();
     }
 }
