@@ -70,6 +70,7 @@
     <avro.version>1.12.2</avro.version>
     <protobuf.version>4.36.2</protobuf.version>
     <wire.version>7.2.2</wire.version>
+    <okio.version>3.18.2</okio.version>
     <kotlin.version>2.1.21</kotlin.version>
     <json.schema.validator.version>2.0.8</json.schema.validator.version>
     <!-- That of Vert.x -->

@@ -26,7 +26,7 @@ final class SchemaLibrariesTest {
                     switch (type) {
                         case AVRO -> "{\"type\":\"map\",\"values\":\"int\"}";
                         case JSON -> "{\"required\":[\"a\"]}";
-                        case PROTOBUF -> "message A { optional int32 a = 1; }";
+                        case PROTOBUF -> "import 'google/type/date.proto'; message A { optional int32 a = 1; }";
                     });
             return schema.problemsReading(schema, false)
                     + schema.toJson(ByteBuffer.wrap(schema.fromJson("{\"a\":1}", List.of())), List.of());
@@ -37,7 +37,7 @@ final class SchemaLibrariesTest {
     @CsvSource({
         "AVRO, org.apache.avro.",
         "JSON, com.networknt.",
-        "PROTOBUF, com.google.protobuf.|com.squareup.wire.|kotlin."
+        "PROTOBUF, com.google.protobuf.|com.squareup.wire.|okio.|kotlin."
     })
     @SuppressWarnings("unchecked")
     void aTypeNeedsOnlyItsOwnLibraries(String type, String packages) throws Exception {
