@@ -24,9 +24,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All partitions of one shard. Single-threaded: every method is called from the shard's thread.
+ * The logs of all partitions that one thread (a shard) owns. Every method is called from that thread.
  *
- * <p>The turn protocol, which makes a system call per partition and a sync per turn out of any number of appends:
+ * <p>Appends are grouped into turns. However many appends a turn has, it costs one system call per partition and one sync:
  *
  * <pre>{@code
  * AppendResult r = shard.partition(tp).append(batches, epoch, origin, terms, now);  // any number: staged
@@ -117,7 +117,7 @@ public final class ShardLog implements AutoCloseable {
      * Recovers the next of the logs that a journal from before a crash is kept for; they need not be used for that. To be called, as long
      * as it returns true, from a shard that has nothing better to do: each call loads one log at most.
      *
-     * @param failed is told of a log that cannot be recovered; it is offline, all others serve
+     * @param failed receives a log that cannot be recovered; it is offline, all others serve
      */
     public boolean recoverNext(Consumer<LogFailure> failed) {
         PartitionLog log = state.unrecovered().poll();
@@ -248,7 +248,7 @@ public final class ShardLog implements AutoCloseable {
         return new TurnEnd(ticket, failures);
     }
 
-    /** Whether the ticket holds as many files open as it may while nobody waits for all of them at once. */
+    /** Whether the ticket has reached the limit of open files. The limit applies only if no append waits for the ticket. */
     private boolean isFull(SyncTicket ticket) {
         return ticket.fileCount() >= state.config().maxOpenFiles();
     }
@@ -380,10 +380,9 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Has logs that nobody uses leave the memory. They come back with their next use, as after a start. To be called often: it costs nothing unless there is
-     * one.
+     * Unloads idle logs from memory; their next use loads them again. Call this often: it costs nothing unless a log is idle.
      *
-     * @param rested is told of each
+     * @param rested receives each unloaded log
      */
     public void restIdle(long nowMs, Consumer<PartitionLog> rested) {
         state.tellTime(nowMs);

@@ -70,14 +70,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node: puts the parts together, starts them in an order in which none needs what is not there yet, stops them in the opposite one.
+ * One node. It creates the components, starts each after those it needs, and stops them in reverse order.
  *
- * <p><b>Start.</b> One of several nodes first finds its cluster ({@link ClusterSeat}). The directories are claimed next. The metadata log and the
- * log shards then open side by side, since neither needs the other. When a controller is known the node registers, and has its image; the group coordinators load what they lead; then the listeners
- * take connections, so that no client is told of an empty cluster. The gateway comes last: Kafka clients are served already while it starts.
+ * <p><b>Start.</b> A node of a cluster first finds the others ({@link ClusterSeat}), then claims its directories. The metadata
+ * log and the log shards open in parallel. When a controller is known, the node registers and gets its image, and the group
+ * coordinators load their partitions. Only then do the listeners accept connections, so no client sees an empty cluster. The
+ * gateway starts last, while Kafka clients are already served.
  *
- * <p><b>Stop.</b> What the node leads is moved to others first, as far as there are any. Then gateway and listeners: no more requests. Then the
- * coordinators and the cleaner, then the shards, which answer what they have, sync and close, then the metadata log.
+ * <p><b>Stop.</b> The node first hands its leaderships to other nodes, if there are any. Then the gateway and the listeners stop
+ * taking requests, and the coordinators and the cleaner stop. The shards answer their open requests, sync and close. The metadata
+ * log closes last.
  *
  * <p>Safe from any thread.
  */

@@ -45,7 +45,7 @@ public final class Bench {
      */
     public record Result(Comparison comparison, String rounds) {}
 
-    /** Told of what there is after each workload, as a run may take long and be cut short. */
+    /** Receives the results after each workload, as a run may take long and be cut short. */
     public interface Follower {
 
         void found(Result soFar) throws Exception;
@@ -91,7 +91,7 @@ public final class Bench {
         return new Result(comparison, rounds.summary());
     }
 
-    /** Replication is measured only where there is somebody to replicate to, start-up only where every target can be started by us. */
+    /** Replication is measured only with several nodes, start-up only if the bench can start every target. */
     private static List<String> runnable(List<Target> targets, List<String> names, PrintStream err) {
         List<String> runnable = new ArrayList<>(names);
         int nodes = targets.stream().mapToInt(Target::nodes).min().orElse(0);

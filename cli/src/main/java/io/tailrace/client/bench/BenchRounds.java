@@ -35,7 +35,7 @@ final class BenchRounds {
     private int disturbed;
     private final List<String> without = new ArrayList<>();
 
-    /** @param machine tells what it has done so far: {@link OtherWork#read} */
+    /** @param machine reports the machine's work so far: {@link OtherWork#read} */
     BenchRounds(Comparison comparison, Rules rules, Progress progress, Function<Target, Optional<OtherWork>> machine) {
         this.comparison = comparison;
         this.rules = rules;
@@ -129,7 +129,7 @@ final class BenchRounds {
         return told.toString();
     }
 
-    /** Whose turn it is, for {@code rounds} runs of each of {@code targetCount} targets. */
+    /** The order of the targets, for {@code rounds} runs of each of {@code targetCount} targets. */
     static int[] turns(int targetCount, int rounds) {
         int[] turns = new int[targetCount * rounds];
         for (int round = 0; round < rounds; round++) {

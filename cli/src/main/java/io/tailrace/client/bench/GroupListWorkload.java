@@ -25,9 +25,9 @@ import org.apache.kafka.common.requests.OffsetCommitResponse;
 /**
  * Makes many groups by committing one offset in each, and lists them.
  *
- * <p>Groups are made over many connections at a time, as many clients would: on each, the coordinator is looked for and the commit sent, and
- * the next group begins when that is answered. One connection alone does the same for {@code commit_alone}: a commit that shares its sync
- * with nobody, which is what a broker that syncs before it answers pays most for.
+ * <p>Groups are created over many connections at a time, as many clients would. Each connection finds the coordinator, sends the
+ * commit, and starts the next group after the response. For {@code commit_alone} one connection does the same. Its commits share
+ * no sync, which is the worst case for a broker that syncs before it responds.
  */
 record GroupListWorkload(int groups) implements Workload {
 

@@ -21,13 +21,12 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stock consumers in one group: how long until everybody has a fair share again after all have joined, one more has joined, one has left, and
- * one has vanished.
+ * Stock consumers in one group: the time until all have a fair share again after all have joined, one more has joined, one has
+ * left, and one has vanished.
  *
- * <p>Timers of the protocol are part of each figure: the heartbeat interval, by which members learn of a rebalance (500 ms here for classic
- * members, 5 s by default of the broker for those of the consumer protocol), and the session timeout of the one that vanished (6 s and 45 s).
- * One that joins or leaves meets the others anywhere in their interval; so that is done several times, at moments spread evenly over an
- * interval, and the mean is told.
+ * <p>Each figure includes the protocol's timers. Members learn of a rebalance at their next heartbeat (500 ms here for classic
+ * members, by default 5 s for the consumer protocol). A vanished member's session lasts 6 s and 45 s. A join or leave may fall
+ * anywhere in the others' interval, so it is repeated at evenly spread moments, and the mean is reported.
  *
  * @param protocol classic or consumer
  */
@@ -84,7 +83,7 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
         Thread.sleep(2L * intervalMs + (long) change * intervalMs / CHANGES);
     }
 
-    /** The members, and who reads what. */
+    /** The members and their partitions. */
     private final class Crew {
 
         private final Target target;
@@ -205,7 +204,7 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
                 try {
                     consumer.poll(Duration.ofMillis(100));
                 } catch (WakeupException ended) {
-                    // Told to end.
+                    // Asked to stop.
                 }
                 how = ending;
             }

@@ -24,7 +24,7 @@ record OtherWork(int cores, double machineS, double oursS, long atNs) {
     /** Counters move in steps of 10 ms: of less than this they say nothing. */
     private static final double SHORTEST_S = 1;
 
-    /** Empty where the kernel does not tell, or the broker's process is not known. */
+    /** Empty if the kernel does not report it, or the broker's process is not known. */
     static Optional<OtherWork> read(Target target) {
         if (!Files.isReadable(STAT)) {
             return Optional.empty();

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Waits until the disk has nothing left to do.
  *
- * <p>A broker that never syncs leaves its data to the kernel, which writes it back seconds later: in the turn of the other broker, whose syncs
- * then wait behind it. Every measured step begins on a disk that owes nothing to the step before.
+ * <p>A broker that never syncs leaves its data to the kernel, which writes it back seconds later. That would delay the syncs of
+ * the other broker in its turn. So every measured step begins on a disk without pending writes.
  */
 final class QuietDisk {
 

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A broker with many written partitions ends, cleanly or by {@code kill -9}, and is started again on what it left. Measured from the start
- * command: until it answers at all, and until every partition has told its end offset, which has to be what was acknowledged. Only for
- * targets that name a {@link Target#startCommand}.
+ * Stops a broker with many written partitions, cleanly or by {@code kill -9}, and restarts it on its data. It measures from the
+ * start command until the first response, and until every partition reports the acknowledged end offset. Only for targets that
+ * name a {@link Target#startCommand}.
  *
  * @param partitionCount of one topic
  * @param recordsEach how many records of 100 bytes each partition gets

@@ -13,8 +13,8 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
- * A member of the consumer protocol that does nothing but report, as often as it is told, and that can vanish. The Java consumer cannot: told to
- * remain in its group it takes its leave all the same, unless it is a static member.
+ * A member of the consumer protocol that only sends heartbeats at the broker's interval, and that can vanish. The Java consumer
+ * cannot: it leaves its group on closing even if asked to remain, unless it is a static member.
  */
 final class SilentMember extends Thread {
 
@@ -33,7 +33,7 @@ final class SilentMember extends Thread {
         this.topic = topic;
     }
 
-    /** How many partitions it holds, and has told the broker so. */
+    /** How many partitions it holds and has reported to the broker. */
     int held() {
         return held;
     }
@@ -73,7 +73,7 @@ final class SilentMember extends Thread {
                 held = owned.stream().mapToInt(each -> each.partitions().size()).sum();
                 if (told.assignment() != null) {
                     owned = owned(told.assignment());
-                    continue; // what it has done with it is told at once
+                    continue; // it reports the new assignment at once
                 }
             }
             Thread.sleep(Math.max(100, told.heartbeatIntervalMs()));

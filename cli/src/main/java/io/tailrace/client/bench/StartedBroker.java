@@ -34,7 +34,7 @@ public final class StartedBroker implements AutoCloseable {
         this.pid = pid;
     }
 
-    /** Runs the command and returns when it has told the pid. */
+    /** Runs the command and returns when that has printed the pid. */
     public static StartedBroker start(Target target, boolean keep) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
                         "sh", "-c", target.startCommand().orElseThrow())

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 /**
  * CPU that the threads of a Linux process have used so far, in seconds, by what they are for: says where the time goes, which the sum does not.
  *
- * @param seconds by name; threads of one kind together, those that nobody asked about as {@code other}
+ * @param seconds by name; threads of one kind together, and all kinds that were not asked for as {@code other}
  */
 public record ThreadTimes(Map<String, Double> seconds) {
 

@@ -63,7 +63,7 @@ record TransactionsWorkload(int producers, int transactions, int records) implem
         }
     }
 
-    /** Whoever is free takes the next one, so that all end together. */
+    /** Each free producer takes the next transaction, so that all end together. */
     private void commit(
             ExecutorService threads,
             List<KafkaProducer<byte[], byte[]>> clients,

@@ -51,7 +51,7 @@ public final class BenchCommand implements Callable<Integer> {
     static final String USUAL = "localhost:9092";
     private static final String KAFKA = "kafka";
 
-    /** Whoever names a broker had one warm-up, and all rounds counted. */
+    /** A broker that the user names gets one warm-up, and all its rounds count. */
     private static final int WARM_UPS_OF_OTHERS = 1;
 
     private static final int WARM_UPS = 5;
@@ -255,7 +255,7 @@ public final class BenchCommand implements Callable<Integer> {
                 scale);
     }
 
-    /** Writes the page anew after each workload, if there is a file for it. */
+    /** Rewrites the page after each workload, if there is a file for it. */
     private Bench.Result run(List<Target> targets, Bench.Running running, Bench.Plan plan, Map<String, String> machine)
             throws Exception {
         Path file = report;

@@ -6,7 +6,7 @@ import io.tailrace.client.cli.text.Table;
 import io.tailrace.client.cli.words.TypedCommand;
 import java.util.Map;
 
-/** What commands print when they have done their work; as JSON where that is asked for. Each tells exit code 0. */
+/** Prints the result of a successful command, as JSON if that is asked for. Each method returns exit code 0. */
 final class CommandOutput {
 
     private CommandOutput() {}

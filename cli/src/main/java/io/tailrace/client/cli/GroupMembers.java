@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 /**
- * Who is in a group.
+ * The members of a group.
  *
  * @param owners client and host by partition
  */

@@ -24,8 +24,8 @@ final class GroupReader {
                 .drop()
                 .select()
                 .where(tick -> !printer.flush());
-        // On this thread: a pipe that nobody reads must not hold up an event loop. The stream ends after the last one
-        // has been dealt with.
+        // On this thread, because a full pipe must not block an event loop. The stream ends after the last record is
+        // handled.
         try (ReactiveClient connected = ReactiveClient.connect(server);
                 Stream<Delivery<byte[], byte[]>> stream = connected
                         .client()

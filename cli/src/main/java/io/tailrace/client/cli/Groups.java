@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace groups}: who reads, and how far behind. */
+/** {@code tailrace groups}: the groups and their lag. */
 final class Groups {
 
     static final Comparator<TopicPartition> BY_NAME =

@@ -50,8 +50,8 @@ final class Offsets {
     }
 
     /**
-     * What somebody wrote: an offset (42), so many records from where they are (-100, +100), or a moment. Never before the first record, nor after
-     * the last.
+     * Resolves the user's text: an offset (42), a distance from the current position (-100, +100), or a time. The result lies
+     * between the first and the last record.
      *
      * @param from where they are; the end, for a partition that is missing
      */

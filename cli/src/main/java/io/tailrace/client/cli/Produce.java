@@ -77,7 +77,7 @@ final class Produce {
         String topic = call.word(0);
         try (InputStream in = new SendingInput(open());
                 Cluster cluster = Server.cluster(call)) {
-            // Before the first line is awaited, so that nobody types for nothing. Only JSON can be invalid: then no
+            // Before reading the first line, so that the user does not type in vain. Only JSON can be invalid: then no
             // topic is created for it.
             boolean isThere = Topics.exists(cluster, topic);
             Source source = call.has("--json") ? new JsonRecords(in, key, headers)::next : lines(in);

@@ -27,7 +27,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** {@code tailrace rules}: who may do what (Kafka's ACLs). */
+/** {@code tailrace rules}: access rules (Kafka's ACLs). */
 final class Rules {
 
     private static final String CLUSTER_NAME = "kafka-cluster";

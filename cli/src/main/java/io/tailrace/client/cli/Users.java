@@ -29,7 +29,7 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
-/** {@code tailrace users}: who can log in by SCRAM. Passwords are salted here; brokers never see them. */
+/** {@code tailrace users}: the users that can log in by SCRAM. Passwords are salted here; brokers never see them. */
 final class Users {
 
     private static final String DEFAULT_MECHANISM = "SCRAM-SHA-512";

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** A transaction of the reactive client lasts as long as its work: here that is whatever happens until somebody commits or aborts. */
+/** A transaction of the reactive client lasts as long as its work: here that is until the program commits or aborts. */
 final class SenderTransactions<K, V> implements TransactionManager {
 
     /** @param work completed to commit, failed to abort */

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Addresses of the event bus. They name nodes and shards, never partitions, topics, groups or roles: the number of registrations does not
- * grow with the data, and who leads what is found in the cluster image and checked by the receiver.
+ * Addresses on the event bus. They name nodes and shards, never partitions, topics, groups or roles, so their number does not
+ * grow with the data. The sender looks up the leader in the cluster image, and the receiver checks it.
  *
  * <p>Shard addresses are local to their process; node addresses are clustered.
  */

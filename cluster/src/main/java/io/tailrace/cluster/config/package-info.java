@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What may be configured on topics, groups and brokers, where a value in force comes from, and how a change to it is judged.
+ * The settings of topics, groups and brokers: their keys, the source of each value, and the validation of changes.
  *
  * <p>Names, types, defaults and allowed values are Kafka's, except for the two durability defaults that
  * {@link io.tailrace.cluster.config.TopicConfigs} names. Start reading there. {@link io.tailrace.cluster.config.ConfigLayers} has

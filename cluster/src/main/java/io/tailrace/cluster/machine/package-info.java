@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The shape every machine has: {@link io.tailrace.cluster.machine.Machine}.
- */
+/** The interface of all pure state machines: {@link io.tailrace.cluster.machine.Machine}. */
 @NullMarked
 package io.tailrace.cluster.machine;
 

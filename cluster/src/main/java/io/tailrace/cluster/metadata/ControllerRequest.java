@@ -13,7 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What the controller can be asked to do. Who may ask is settled before: authorisation is the API layer's.
+ * A request to the controller. The API layer has authorised it before.
  *
  * <p>Each kind is answered by the {@link ControllerReply} that its Javadoc names, or by {@link ControllerReply.Refused} if nothing of it was
  * looked at. Items of one request succeed or fail one by one.

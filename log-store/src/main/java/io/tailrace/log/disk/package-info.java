@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The one seam between the log and an operating system: {@link io.tailrace.log.disk.Disk}. Its twins are
- * {@code RealDisk} and, in the tests of this module, {@code SimDisk}, which crashes, tears, fills up and lies from a seed.
+ * The log's only access to the operating system: {@link io.tailrace.log.disk.Disk}. {@code RealDisk} implements it. The tests use
+ * {@code SimDisk}, which simulates crashes, torn writes, full disks and wrong answers from a seed.
  *
  * <p>Thread contract: a {@code Disk} is used by one shard and by the threads that sync for it; only {@link
  * io.tailrace.log.disk.DiskFile#sync}, {@link io.tailrace.log.disk.Disk#syncDirectory}, reads, and the reference counting

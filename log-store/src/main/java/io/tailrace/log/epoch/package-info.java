@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Which leader epoch wrote which offsets, and how two replicas find where their logs part. Start reading at {@code
- * LeaderEpochs}.
+ * Which leader epoch wrote which offsets, and how two replicas find the offset where their logs diverge. Start reading at
+ * {@code LeaderEpochs}.
  *
  * <p>Pure and single-threaded: the shard that owns the log owns its history.
  */

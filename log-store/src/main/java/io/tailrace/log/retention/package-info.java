@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Which segments of a log have had their time. Start reading at {@code RetentionPolicy}.
+ * Decides which segments of a log have expired. Start reading at {@code RetentionPolicy}.
  *
  * <p>Pure functions over what is known of the segments.
  */

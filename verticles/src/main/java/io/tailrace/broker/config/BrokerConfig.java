@@ -7,9 +7,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Everything an operator set, checked, by area. {@link ConfigLoader} makes it.
+ * All settings of a node, checked and grouped by area. {@link ConfigLoader} makes it.
  *
- * @param explicit what was set in any layer above the defaults, as text by key; what a client that asks is told as static configuration
+ * @param explicit the keys that were set in any layer above the defaults, as text; DescribeConfigs reports them as static
+ *     configuration
  * @param warnings what the operator should know about keys that were read but do nothing here, one line each
  */
 public record BrokerConfig(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench.gateway;
 
-/** Whether everybody got everything, once and in order. A bench that loses records measures nothing. */
+/** Whether every client got all its records, once and in order. A bench that loses records measures nothing. */
 final class Check {
 
     private static final long PATIENCE_MS = 120_000;
@@ -11,7 +11,7 @@ final class Check {
     /**
      * Waits for what is under way, and fails if it does not come.
      *
-     * @param keyCount 0 if everybody gets everything
+     * @param keyCount 0 if every client gets all records
      * @param readers how many clients, the first ones, have credit; the others must have got nothing
      * @param sent records written, keys in turn
      */

@@ -72,7 +72,10 @@ final class Client {
         return request.binary == null ? "tailrace.v1.json" : "tailrace.v1.bin";
     }
 
-    /** Says hello and subscribes. @param open told when the server has said where the subscription begins, or has welcomed one without */
+    /**
+     * Says hello and subscribes. Runs {@code open} when the server has confirmed the subscription, or has welcomed a client
+     * without one.
+     */
     void start(WebSocket opened, Runnable open) {
         socket = opened;
         onOpen = open;

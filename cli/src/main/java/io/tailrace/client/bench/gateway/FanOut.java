@@ -20,10 +20,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records go out to many: each to the one client that asked for its key, or each to all; or all of them to a few. Deliveries for each second of the broker's CPU say
- * what a core can do, whatever else runs on the machine. Much of that second is for taking the records in; so they are written once more with
- * nobody there, and the difference is the gateway's. A producer that sends each record by itself packs them into fewer requests the busier the
- * machine is, and the difference is of two unlike things; so where it is the difference that counts, let the producer linger.
+ * Delivers records to many clients: each to the one client that asked for its key, each to all, or all of them to a few.
+ * Deliveries per second of the broker's CPU show what a core can do, whatever else runs on the machine. Much of that CPU goes
+ * into taking the records in. So they are written once more without subscribers, and the difference is the gateway's. Let the
+ * producer linger if that difference matters: otherwise its number of requests depends on how busy the machine is.
  */
 final class FanOut implements GatewayBench.Scenario {
 
@@ -167,7 +167,7 @@ final class FanOut implements GatewayBench.Scenario {
         }
     }
 
-    /** The gateway's share is a difference, and told if it is not lost in what it is a difference of. */
+    /** The gateway's share is a difference, and is reported only if it stands out from the noise. */
     private List<Measure> cpu(Seen seen, Used before, Used after, double writingCores) {
         double cpuS = after.process.cpuS() - before.process.cpuS();
         double busyS = after.process.busyS() - before.process.busyS();

@@ -94,9 +94,9 @@ final class Fleet implements AutoCloseable {
     }
 
     /**
-     * Connects clients, some at a time, and waits. Who is told to come again later does so, beside the others.
+     * Connects clients, some at a time, and waits. A client that is asked to retry later does so, beside the others.
      *
-     * @param openedNs told the time from the wish to connect to being open, of each
+     * @param openedNs receives each client's time from the first attempt to the open connection
      */
     void connect(List<Client> some, LongConsumer openedNs) throws InterruptedException {
         Semaphore room = new Semaphore(AT_ONCE);
@@ -128,7 +128,7 @@ final class Fleet implements AutoCloseable {
         }
     }
 
-    /** @param refused told if the server would not have it; it may still come later */
+    /** @param refused called if the server refuses the client, which may still connect later */
     private Future<WebSocket> dial(WebSocketClient source, String subProtocol, Runnable refused) {
         WebSocketConnectOptions options = new WebSocketConnectOptions()
                 .setHost(host)
@@ -147,7 +147,7 @@ final class Fleet implements AutoCloseable {
         ((WebSocketInternal) socket).channelHandlerContext().pipeline().addFirst(received);
     }
 
-    /** When a busy server said to come again, and as all who were told the same second shall not come together, some part of one more. */
+    /** The delay that a busy server asked for, plus a part of a second, so that clients do not all return together. */
     private static Optional<Long> retryAfterMs(Throwable failure) {
         return failure instanceof UpgradeRejectedException it && it.getStatus() == BUSY
                 ? Optional.ofNullable(it.getHeaders().get(HttpHeaders.RETRY_AFTER))

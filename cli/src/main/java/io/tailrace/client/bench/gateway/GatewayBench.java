@@ -25,7 +25,7 @@ public final class GatewayBench {
      * @param broker the node's Kafka listener, and its process if that is known
      * @param clients WebSockets; of a stream of records or batches, ten at most
      * @param ratePerS records a second where each has one reader
-     * @param fullRatePerS records a second where nobody reads
+     * @param fullRatePerS records a second without subscribers
      * @param lingerMs how long producers wait for more to go with a record that has one reader
      * @param seconds that each scenario is measured, after a quarter of it, and five seconds at least, to warm up
      * @param compress whether the WebSockets offer to

@@ -16,7 +16,7 @@ final class HeapProbe {
 
     private HeapProbe() {}
 
-    /** Collects garbage there and tells what is left, in bytes; empty without a {@code jcmd}. */
+    /** Collects garbage there and returns the remaining bytes; empty without a {@code jcmd}. */
     static OptionalLong liveBytes(long pid) throws IOException, InterruptedException {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
         if (!Files.isExecutable(jcmd)) {

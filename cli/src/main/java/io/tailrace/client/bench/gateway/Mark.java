@@ -38,7 +38,7 @@ final class Mark {
         return text.substring(0, TEXT_BYTES).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Is told of each mark. */
+    /** Receives each mark. */
     interface Sink {
         void mark(long dueNs, long number);
     }

@@ -13,8 +13,8 @@ import org.HdrHistogram.Histogram;
 /**
  * Subscribers that grant nothing, beside a topic that is written at full rate: they must cost the producer nothing, and no memory by the record.
  *
- * <p>By turns the topic is written that all of them subscribe to, and one that nobody does, on the same connections in the same minutes, so that
- * what else goes on in the machine is in both. Resident memory is read all the while.
+ * <p>It writes in turn to the topic that all of them subscribe to and to one without subscribers. Both use the same connections
+ * in the same minutes, so other work on the machine affects both alike. Resident memory is sampled throughout.
  */
 final class SilentSubscribers implements GatewayBench.Scenario {
 

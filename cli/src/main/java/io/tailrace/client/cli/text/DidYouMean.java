@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What somebody may have meant who wrote a name that does not exist. */
+/** Suggests existing names for a mistyped one. */
 public final class DidYouMean {
 
     private DidYouMean() {}

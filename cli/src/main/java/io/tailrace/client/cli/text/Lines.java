@@ -6,9 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The lines of a file, or of what somebody types, as bytes: {@link Utf8Input}. They end as they do for {@link java.io.BufferedReader}.
- */
+/** The lines of a file or of typed input, as bytes: {@link Utf8Input}. They end as they do for {@link java.io.BufferedReader}. */
 public final class Lines {
 
     private static final int PORTION = 64 << 10;

@@ -32,7 +32,7 @@ public final class Utf8Input extends InputStream {
         PushbackInputStream in = new PushbackInputStream(raw, MARK);
         byte[] first = new byte[MARK];
         int count = 0;
-        // One at a time, and no more than a mark may have: who types a short line waits for its record.
+        // One byte at a time, and no more than a mark may have, so that a short typed line is not held back.
         while (count < MARK && (count == 0 || in.available() > 0 || mayBeMarked(first, count))) {
             int read = in.read(first, count, 1);
             if (read < 0) {

@@ -36,7 +36,7 @@ public final class Cluster implements AutoCloseable {
         this.security = security;
     }
 
-    /** Asks the first broker that answers of those that were told. What only the controller can do, brokers pass on to it. */
+    /** Asks the first of the configured brokers that answers. Brokers forward requests that only the controller can serve. */
     public <R extends ApiMessage> R any(ApiMessage request, R answer) {
         CommandException first = null;
         for (Address address : told) {
@@ -73,7 +73,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Asks who keeps the offsets of a group. */
+    /** Asks the coordinator of a group. */
     public <R extends ApiMessage> R coordinator(String group, ApiMessage request, R answer) {
         return node(coordinator(group), request, answer);
     }
@@ -118,7 +118,7 @@ public final class Cluster implements AutoCloseable {
         return List.copyOf(nodes.keySet());
     }
 
-    /** By which brokers were told who comes, if they asked. */
+    /** The SASL mechanism of the login, if the brokers required one. */
     public Optional<String> mechanism() {
         return links.values().stream()
                 .flatMap(link -> Optional.ofNullable(link.mechanism()).stream())

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.wire;
 
-/** A connection ended before the answer came, so that nobody knows whether the request was carried out. */
+/** A connection ended before the response, so the request may or may not have been carried out. */
 final class ConnectionLost extends RuntimeException {
 
     ConnectionLost(String sentence, Throwable cause) {

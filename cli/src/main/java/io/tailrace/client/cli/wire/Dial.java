@@ -28,7 +28,7 @@ final class Dial {
         }
     }
 
-    /** The first address of the host where somebody listens: localhost has two. */
+    /** The first address of the host that accepts the connection: localhost has two. */
     private static Socket connect(Address to) throws IOException {
         IOException first = null;
         for (InetAddress address : Names.resolve(to.host())) {

@@ -139,7 +139,7 @@ final class Link implements AutoCloseable {
         }
     }
 
-    /** By which the broker was told who comes, if it was. */
+    /** The SASL mechanism of the login, if there was one. */
     @Nullable
     String mechanism() {
         return mechanism;

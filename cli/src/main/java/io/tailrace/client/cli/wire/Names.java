@@ -14,7 +14,7 @@ final class Names {
 
     static InetAddress[] resolve(String host) throws UnknownHostException {
         if (host.equalsIgnoreCase("localhost")) {
-            // RFC 6761: it is always the loopback. Nobody need be asked.
+            // RFC 6761: it is always the loopback, so no lookup is needed.
             return new InetAddress[] {
                 InetAddress.getByAddress(host, LOOPBACK_4), InetAddress.getByAddress(host, LOOPBACK_6)
             };

@@ -11,7 +11,7 @@ public final class Retry {
     private static final long FIRST_PAUSE_MS = 20;
     private static final long LONGEST_PAUSE_MS = 500;
 
-    /** Elections take less; who typed a command waits no longer without a word. */
+    /** Longer than an election, and as long as a user should wait without output. */
     private static final long LIMIT_MS = 8_000;
 
     private Retry() {}

@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 
-/** Tells a broker who comes. */
+/** Logs in to a broker by SASL. */
 final class SaslDialogue {
 
     private final Link link;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Kafka's protocol for a program that asks a few things and ends: blocking sockets on the main thread, and messages of kafka-clients. Vert.x or kafka-clients' own network code would be most of what a
- * command costs. Whatever goes wrong is a {@link io.tailrace.client.cli.wire.CommandException}, which says what to do.
+ * Kafka's protocol for a program that sends a few requests and ends: blocking sockets on the main thread, and the messages of
+ * kafka-clients. Vert.x or kafka-clients' own network code would be most of a command's cost. Every failure is a
+ * {@link io.tailrace.client.cli.wire.CommandException}, which names the next step.
  */
 @NullMarked
 package io.tailrace.client.cli.wire;

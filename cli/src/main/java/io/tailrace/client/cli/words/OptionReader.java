@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Tells options from words: {@code --name value}, {@code --name=value}, {@code -n value}, {@code -nvalue}, {@code -abc}. After {@code --} nothing is an option. */
+/**
+ * Separates options from words: {@code --name value}, {@code --name=value}, {@code -n value}, {@code -nvalue}, {@code -abc}.
+ * After {@code --} nothing is an option.
+ */
 final class OptionReader {
 
     /** @param options values by the last name of the option; of one without a value, its name */

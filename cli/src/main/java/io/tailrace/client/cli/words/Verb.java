@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  */
 public record Verb(String name, String takes, String about, List<Option> options, Work work) {
 
-    /** What a command does. Tells the exit code. */
+    /** The work of a command. Returns the exit code. */
     @FunctionalInterface
     public interface Work {
         int run(TypedCommand call) throws Exception;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What commands are called and take, as data: the parser, the help and the shell's completion read the same. Beside picocli, whose classes no archive of the JVM can hold: it would be most of what a
- * command costs.
+ * The names and options of commands, as data for the parser, the help and the shell's completion. It exists beside picocli for
+ * speed: the JVM's archive cannot hold picocli's classes, which would be most of a command's cost.
  */
 @NullMarked
 package io.tailrace.client.cli.words;

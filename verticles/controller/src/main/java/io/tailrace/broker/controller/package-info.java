@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The controller on a node: hosts the machine of {@code cluster.metadata}, and publishes what it committed. Start reading at
- * {@link io.tailrace.broker.controller.ControllerClient}.
+ * The controller on a node: runs the machine of {@code cluster.controller}, and publishes the committed metadata. Start reading
+ * at {@link io.tailrace.broker.controller.ControllerClient}.
  */
 @NullMarked
 package io.tailrace.broker.controller;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How a node asks the others, for a client or for itself. {@link io.tailrace.broker.nodes.NodeCall} is what travels.
+ * Requests from one node to another, for a client or for the node itself. {@link io.tailrace.broker.nodes.NodeCall} has the
+ * messages.
  */
 @NullMarked
 package io.tailrace.broker.nodes;

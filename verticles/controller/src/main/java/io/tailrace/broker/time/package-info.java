@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When an idle node wakes up. */
+/** Aligns periodic tasks, so that an idle node wakes up less often. */
 @NullMarked
 package io.tailrace.broker.time;
 

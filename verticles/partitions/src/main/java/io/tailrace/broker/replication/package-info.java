@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Copies between nodes. {@link io.tailrace.broker.replication.ReplicaFetcherVerticle} asks the leaders of what this node follows, {@link
- * io.tailrace.broker.replication.ReplicaServerVerticle} answers its followers; what is copied, and what counts, is decided by the machines on
- * the log shards. Between nodes stands {@link io.tailrace.broker.replication.ReplicaTransport}.
+ * Replication between nodes. {@link io.tailrace.broker.replication.ReplicaFetcherVerticle} fetches from the leaders of the
+ * partitions that this node follows, and {@link io.tailrace.broker.replication.ReplicaServerVerticle} serves its followers. The
+ * machines on the log shards decide what is copied and committed. {@link io.tailrace.broker.replication.ReplicaTransport} carries
+ * the messages.
  *
  * <p>Each class belongs to the context it was made on.
  */
