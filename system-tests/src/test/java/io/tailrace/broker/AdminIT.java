@@ -346,7 +346,7 @@ final class AdminIT {
                 .offset();
     }
 
-    /** What has no meaning here is kept and told all the same: tools and operators set it for Kafka. */
+    /** Keys without a meaning here are stored and described anyway: tools and operators set them for Kafka. */
     @Test
     void takesKeysThatOnlyKafkaHasAUseFor() throws Exception {
         ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, "1");

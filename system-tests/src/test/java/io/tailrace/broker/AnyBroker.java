@@ -42,7 +42,7 @@ final class AnyBroker extends StockClients implements AutoCloseable {
         return new AnyBroker(node.address(), node);
     }
 
-    /** One starts at a time: together they take longer than anybody waits. */
+    /** One starts at a time: together they would exceed the timeouts. */
     private static synchronized AnyBroker kafka(Path dir, String... settings) {
         // Kafka has a floor for these, which a node has not.
         List<String> all = new ArrayList<>(List.of("group.consumer.min.heartbeat.interval.ms", "100"));
@@ -61,7 +61,7 @@ final class AnyBroker extends StockClients implements AutoCloseable {
         return address;
     }
 
-    /** A name that nobody has used there. */
+    /** A name that is still unused there. */
     static String name(String plain) {
         return plain + RUN;
     }

@@ -291,7 +291,7 @@ class ClusterGroupsIT {
                 .doesNotContain(group);
     }
 
-    /** Nobody fails: an operator moves the partition that the group lives in, and everything goes on at its new leader. */
+    /** No node fails: an operator moves the group's partition, and the group continues at its new leader. */
     @ParameterizedTest
     @EnumSource(Protocol.class)
     void aGroupMovesWithItsPartitionWhileItsMembersWork(Protocol protocol) throws Exception {
@@ -327,7 +327,7 @@ class ClusterGroupsIT {
         }
     }
 
-    /** Who has what is known to the leader of the partition that is read, and what was accepted to the leader of another one. */
+    /** The leader of the partition that is read knows the locks; the leader of another partition knows the accepted records. */
     @Test
     void aShareGroupGoesOnWhereItWasWhenThePartitionsItLivesOnMove() throws Exception {
         try (Admin admin = cluster.admin();

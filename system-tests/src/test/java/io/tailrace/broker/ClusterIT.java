@@ -111,7 +111,7 @@ class ClusterIT {
             assertThat(quorum.leaderId()).isEqualTo(controller);
             assertThat(quorum.leaderEpoch()).isPositive();
         }
-        // Every node tells the same, whichever it was created at.
+        // Every node describes it alike, wherever it was created.
         for (int node = 1; node <= 3; node++) {
             try (Admin admin = cluster.admin(node)) {
                 cluster.eventually(

@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Three nodes as three processes. Records are copied from one topic to another, each portion with its offsets in one transaction, while the nodes are killed
- * one after the other: whoever reads what is committed finds every record once, and in order.
+ * Three nodes as three processes. Records are copied from one topic to another, each portion with its offsets in one transaction.
+ * Meanwhile the nodes are killed one after the other. A read_committed consumer finds every record once, and in order.
  */
 class ClusterTransactionsIT {
 

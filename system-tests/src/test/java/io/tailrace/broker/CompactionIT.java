@@ -116,7 +116,7 @@ class CompactionIT {
             }
             node.close();
             node = NodeProcess.launch(data, port, EAGER);
-            assertNewest(address, topic, expected); // a log that nobody uses is not compacted either
+            assertNewest(address, topic, expected); // an unused log is not compacted either
             awaitUntil(() -> bytes(partition) < 2 << 20);
             assertNewest(address, topic, expected);
             assertThat(names(partition)).noneMatch(name -> name.endsWith(".cleaned") || name.endsWith(".swap"));

@@ -42,7 +42,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  */
 final class ConsumerFleet implements AutoCloseable {
 
-    /** A member that nobody hears of any more is waited for until its session of 45 s ends, which begins anew when a node has started. */
+    /** A silent member is waited for until its session of 45 s ends. The session restarts when a node has started. */
     private static final long PATIENCE_S = 150;
 
     static final String GROUP = "workers";
@@ -124,8 +124,8 @@ final class ConsumerFleet implements AutoCloseable {
     }
 
     /**
-     * The members vanish without a word if they are classic. Of the consumer protocol only static ones would; others take their leave whatever
-     * they are told, which is why {@code KilledMembersIT} has processes to kill.
+     * Classic members vanish silently. In the consumer protocol only static ones would; others always leave their group, which is
+     * why {@code KilledMembersIT} has processes to kill.
      */
     void kill(List<Member> dying) throws InterruptedException {
         dying.forEach(member -> member.end(false));
@@ -140,7 +140,7 @@ final class ConsumerFleet implements AutoCloseable {
         members.removeAll(ending);
     }
 
-    /** Produces until it is told to stop. */
+    /** Produces until it is stopped. */
     void startProducing() {
         filler = new Filler();
         filler.start();
@@ -174,7 +174,7 @@ final class ConsumerFleet implements AutoCloseable {
         assertThat(wrongs).as(when).isEmpty();
     }
 
-    /** Who reads what now, by member. */
+    /** The current partitions of each member. */
     Map<String, Set<TopicPartition>> shares() {
         Map<String, Set<TopicPartition>> shares = new TreeMap<>();
         owners.forEach((partition, owner) ->

@@ -284,7 +284,7 @@ class DataProtocolIT {
         assertThat(answer.divergingEpoch().epoch()).isEqualTo(0);
         assertThat(answer.divergingEpoch().endOffset()).isEqualTo(2);
         assertThat(answer.records().sizeInBytes()).isZero();
-        request.topics().get(0).partitions().get(0).setLastFetchedEpoch(3); // of which nobody knows anything here
+        request.topics().get(0).partitions().get(0).setLastFetchedEpoch(3); // an epoch that is unknown here
         assertThat(Errors.forCode(fetched(18, request).errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
     }
 

@@ -28,7 +28,7 @@ final class EagerClient implements AutoCloseable {
     private final CompletableFuture<Integer> ended;
     private volatile boolean stopping;
 
-    /** Begins at once, whether or not anybody listens at these addresses. */
+    /** Starts at once, even if no broker listens at these addresses yet. */
     EagerClient(String bootstrap) {
         config.put("bootstrap.servers", bootstrap);
         config.put("transactional.id", "eager");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of share groups over WebSockets. Locks last an hour: nobody gets a record because time goes by. */
+/** Members of share groups over WebSockets. Locks last an hour, so no record is delivered again because of a timeout. */
 class GatewayShareIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Everybody comes at once, or is sent away at once. */
+/** All clients connect at once, or are disconnected at once. */
 @Timeout(180)
 class GatewayStormIT {
 
@@ -69,7 +69,7 @@ class GatewayStormIT {
         long again = refused.get(0);
         for (int tries = 0; again != 0; tries++) {
             assertThat(tries).as("times that it came when it was told to").isLessThan(10);
-            TimeUnit.SECONDS.sleep(again); // what a client does that was told so
+            TimeUnit.SECONDS.sleep(again); // as a client does after that answer
             again = refusal(knock());
         }
     }

@@ -27,10 +27,10 @@ class GroupsIT {
     /** {@code -Dtailrace.kills=50} makes a long run of it. */
     private static final int KILLS = Integer.getInteger("tailrace.kills", 2);
 
-    /** So short that those who die are missed soon, so long that nobody who lives is, on a machine that is busy. */
+    /** Short enough to notice dead members soon, and long enough to keep live ones on a busy machine. */
     private static final int CLASSIC_SESSION_MS = 10_000;
 
-    /** With the sessions of members as they are by default: whoever is out of touch for longer is replaced before it knows. */
+    /** With the default sessions: a member that is out of touch for longer is replaced before it notices. */
     private static final String[] SETTINGS = {
         "group.consumer.heartbeat.interval.ms", "300",
         "group.consumer.min.heartbeat.interval.ms", "300"
@@ -79,7 +79,10 @@ class GroupsIT {
         }
     }
 
-    /** Many at once, who cannot take over what they are told before they have found out what it is: it may be less by then. */
+    /**
+     * Many members at once, which must look up their assignment's topic before they take it over. The assignment may shrink
+     * meanwhile.
+     */
     @Test
     void membersThatLearnTheirTopicFromTheirAssignmentNeverReadThePartitionsOfOthers() throws Exception {
         try (BrokerFixture node = BrokerFixture.start(dir, SETTINGS);

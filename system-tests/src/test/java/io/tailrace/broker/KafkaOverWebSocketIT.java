@@ -79,7 +79,7 @@ final class KafkaOverWebSocketIT {
                     new MetadataRequestData()
                             .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName("carried"))),
                     new MetadataResponseData());
-            // A client that came by WebSocket is told where it can come by WebSocket.
+            // A client that came by WebSocket gets the addresses for WebSockets.
             assertThat(told.brokers()).singleElement().satisfies(broker -> assertThat(broker.port())
                     .isEqualTo(node.httpPort()));
 

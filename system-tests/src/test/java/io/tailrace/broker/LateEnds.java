@@ -70,7 +70,7 @@ final class LateEnds implements AutoCloseable {
         return wrong;
     }
 
-    /** What was sent by this connection arrives now; nobody reads the answer. */
+    /** The request of this connection arrives now; its response is not read. */
     private void deliver(RawClient abandoned) throws IOException {
         try (abandoned) {
             abandoned.send(ApiKeys.END_TXN, 3, 0, endTxn(true));

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node tells Prometheus, after Kafka clients and a browser have been there. */
+/** The metrics that a node exposes to Prometheus, after Kafka clients and a browser have used it. */
 @Timeout(120)
 final class MetricsIT {
 

@@ -74,7 +74,7 @@ public final class NodeJvm {
         try {
             if (Files.notExists(file)
                     || Files.getLastModifiedTime(file).compareTo(Files.getLastModifiedTime(jar)) < 0) {
-                Files.deleteIfExists(file); // with classes of another build, nodes fail in ways that nobody can explain
+                Files.deleteIfExists(file); // classes of another build cause obscure failures
                 record(jar, (isAot ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + file);
             }
             return Files.exists(file)

@@ -17,7 +17,7 @@ public final class NodeProcess implements AutoCloseable {
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+) kB");
     private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(90);
 
-    /** What the launcher, {@code bin/tailrace}, tells the C library: memory of large requests goes back to the system. */
+    /** The launcher's settings for the C library ({@code bin/tailrace}): memory of large requests goes back to the system. */
     private static final Map<String, String> MEMORY =
             Map.of("MALLOC_MMAP_THRESHOLD_", "1048576", "MALLOC_TRIM_THRESHOLD_", "16777216");
 
@@ -107,7 +107,7 @@ public final class NodeProcess implements AutoCloseable {
         return Files.readString(output);
     }
 
-    /** Memory that the process occupies, whatever for: heap, buffers, threads, code. Linux tells it; elsewhere it is -1. */
+    /** All memory that the process occupies: heap, buffers, threads, code. Known on Linux; elsewhere it is -1. */
     public long residentBytes() throws IOException {
         Path status = Path.of("/proc", Long.toString(process.pid()), "status");
         if (!Files.exists(status)) {
@@ -122,7 +122,7 @@ public final class NodeProcess implements AutoCloseable {
         process.destroy();
     }
 
-    /** Waits until the process is gone; tells how it ended. */
+    /** Waits until the process is gone, and returns its exit code. */
     public int awaitExit() throws InterruptedException {
         if (!process.waitFor(60, TimeUnit.SECONDS)) {
             throw new AssertionError("the process does not stop");

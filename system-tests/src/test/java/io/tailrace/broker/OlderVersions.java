@@ -38,7 +38,7 @@ final class OlderVersions implements AutoCloseable {
     private final int port;
     private final NetServer server;
 
-    /** Vert.x closes its connections when nobody refers to it any more. */
+    /** Vert.x closes its connections when it is no longer referenced. */
     private final NetClient dialler;
 
     /** @param port that the node advertises */

@@ -105,7 +105,7 @@ class PublishKillIT {
         }
     }
 
-    /** As a client comes back: with what it was told last, and then, in order, with all that it has no answer to. */
+    /** Reconnects like a client: with its last answer, and then with all unanswered records in order. */
     private void connect() throws Exception {
         while (true) {
             try {

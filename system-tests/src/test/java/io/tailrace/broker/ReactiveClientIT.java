@@ -112,7 +112,7 @@ class ReactiveClientIT {
                 .repeating()
                 .supplier(() -> new ProducerRecord<>("room", "k", "v".repeat(1_000) + taken.getAndIncrement()))
                 .indefinitely();
-        // Nobody answers there.
+        // This socket never answers.
         try (ServerSocket silent = new ServerSocket(0)) {
             TailraceClient lost = TailraceClient.create(
                     fixture.vertx(), withRoomFor(50_000, ClientOptions.of("localhost:" + silent.getLocalPort())));

@@ -93,7 +93,7 @@ class ReactiveCloseIT {
         }
     }
 
-    /** As with a program that is told to end, and with a verticle that is deployed anew. */
+    /** As with a program that is stopped, and with a verticle that is redeployed. */
     @Test
     void aMemberLeavesWithItsVerticleAndWithVertx() {
         String topic = topicWithARecord("redeployed");
@@ -162,7 +162,7 @@ class ReactiveCloseIT {
         Service(Random random) {
             this.random = random;
             this.isPatient = random.nextBoolean();
-            this.left = isPatient ? -1 : random.nextInt(100); // who has patience waits for each record
+            this.left = isPatient ? -1 : random.nextInt(100); // a patient reader waits for each record
             this.slow = random.nextInt(20);
         }
 

@@ -86,7 +86,7 @@ class ReactiveCostIT {
         assertThat(least).as("bytes allocated to %s a record", what).isLessThanOrEqualTo(mostBytes);
     }
 
-    /** By the client and whoever uses it here. */
+    /** By the client and by the test code that uses it. */
     private static long allocated() throws Exception {
         CompletableFuture<Long> loop = new CompletableFuture<>();
         fixture.vertx()

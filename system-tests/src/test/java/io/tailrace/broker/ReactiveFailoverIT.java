@@ -109,7 +109,7 @@ class ReactiveFailoverIT {
         }
     }
 
-    /** Nobody can tell where the partition of the node that is away begins. */
+    /** The start of the absent node's partition cannot be looked up. */
     private static void assertANewGroupReadsWhatHasALeader(ClusterProcesses cluster, TailraceClient client)
             throws Exception {
         client.producer(new IntegerSerializer(), new IntegerSerializer())

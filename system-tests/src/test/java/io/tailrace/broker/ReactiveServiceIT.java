@@ -377,7 +377,7 @@ class ReactiveServiceIT {
         loading.cancel();
     }
 
-    /** That a program is deployed anew is no failure. */
+    /** A redeployment of a program is no failure. */
     @Test
     void streamsCompleteWhenTheVertxOfTheirClientOrTheirReaderIsClosed() {
         fixture.broker().topic("quiet", 1);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The reactive client as a member of share groups. Locks last an hour: nobody gets a record because time goes by. */
+/** The reactive client as a member of share groups. Locks last an hour, so no record is delivered again because of a timeout. */
 class ReactiveSharesIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -72,7 +72,7 @@ class ReactiveSharesIT {
         Map<Long, Integer> done = new ConcurrentHashMap<>();
         var members = List.of(work(done, 0), work(done, 1));
         AtomicInteger written = new AtomicInteger();
-        // Who asks first may get all that is there: so more is written until both have had some.
+        // The first member may get all records, so more are written until both have had some.
         await().atMost(PATIENCE).until(() -> {
             int from = written.getAndAdd(100);
             clients.produce("r-work", from, from + 100);

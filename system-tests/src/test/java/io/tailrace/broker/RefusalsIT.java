@@ -323,7 +323,7 @@ class RefusalsIT {
         }
     }
 
-    /** What a transaction is told that commits an offset for a member of a group. */
+    /** The error for a transaction that commits an offset for a member of a group. */
     private Errors committedIn(String transactionalId, TopicPartition partition, ConsumerGroupMetadata member)
             throws Exception {
         InitProducerIdResponseData begun = init(transactionalId);

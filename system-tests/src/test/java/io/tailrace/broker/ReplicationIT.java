@@ -162,7 +162,7 @@ class ReplicationIT {
         }
     }
 
-    /** What was deleted stays deleted, whoever leads next: the answer comes when all have deleted it (KIP-107). */
+    /** Deleted records stay deleted under any later leader: the response comes when all replicas have deleted them (KIP-107). */
     @Test
     void deletedRecordsAreGoneFromEveryReplica() throws Exception {
         try (Admin admin = cluster.admin();
@@ -190,7 +190,7 @@ class ReplicationIT {
         }
     }
 
-    /** The high watermark is not kept on disk: until it is known again, nobody is told where the log ends (KIP-207). */
+    /** The high watermark is not kept on disk. Until it is known again, clients cannot look up the end of the log (KIP-207). */
     @Test
     void theEndOfTheLogDoesNotStepBackWhenAllAreStartedAgain() throws Exception {
         try (KafkaProducer<Integer, Integer> producer = new KafkaProducer<>(producerConfig())) {

@@ -33,7 +33,7 @@ final class ShareFleet implements AutoCloseable {
     private final String topic;
     private final List<Member> members = new ArrayList<>();
 
-    /** Offsets that came to somebody. */
+    /** Offsets that a member has received. */
     private final Set<Long> read = ConcurrentHashMap.newKeySet();
 
     /** Offsets whose acceptance the broker has confirmed. */

@@ -114,7 +114,7 @@ class ShareGroupsIT {
         }
     }
 
-    /** Its records are locked for an hour: nobody would get them if it were missed by its silence alone. */
+    /** Its records are locked for an hour, so other members get them only if the closed connection is noticed. */
     @Test
     void recordsOfAConsumerThatWasKilledAreWithAnotherAtOnce() throws Exception {
         node.topic("inherited", 1);

@@ -166,7 +166,7 @@ class ShareRetriesIT {
                 .containsEntry("message", "Offset delivery count exceeded the threshold.");
     }
 
-    /** The topic comes into being after the node was started anew: nothing is forgotten meanwhile, and nothing is written twice. */
+    /** The topic is created after the node has restarted: nothing is forgotten meanwhile, and nothing is written twice. */
     @Test
     void aDeadLetterWaitsForItsTopic() throws Exception {
         node.topic("orders", 1);

@@ -135,7 +135,7 @@ final class StartIT {
         return process;
     }
 
-    /** The address that the banner tells; what came before it is in the failure if none comes. */
+    /** The address in the banner. If none comes, the failure has the earlier output. */
     private static String address(Process process) throws IOException {
         StringBuilder before = new StringBuilder();
         BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);

@@ -17,7 +17,7 @@ public final class Stickiness {
      * The partitions that went from one member to another though both were there before and after, in words. A member that came may have been
      * given anything, and of one that is gone anything may have gone anywhere.
      *
-     * @param before who read what, by member
+     * @param before the earlier partitions of each member
      * @param after likewise
      */
     public static List<String> needlessMoves(

@@ -24,8 +24,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * Producers that write numbers, each to a topic of its own, while what befalls topics befalls theirs: what is refused is told, what is acknowledged is there,
- * and nobody has to be started again.
+ * Producers that write numbers, each to its own topic, while those topics are disturbed. Rejected records are reported,
+ * acknowledged ones are in the log, and no producer needs a restart.
  */
 public final class TroubledTopics implements AutoCloseable {
 
@@ -34,7 +34,7 @@ public final class TroubledTopics implements AutoCloseable {
     /** So many more records show that a producer goes on. */
     private static final int SOME = 10;
 
-    /** A producer that writes 0, 1, 2 and so on until it is told to end. */
+    /** A producer that writes 0, 1, 2 and so on until it is stopped. */
     public interface Writer {
 
         String topic();
@@ -45,7 +45,7 @@ public final class TroubledTopics implements AutoCloseable {
         /** Ends well, when all that was written is decided; a second time does nothing. */
         void end();
 
-        /** Checks what the producer was told against what is there, of the numbers from {@code from} on. */
+        /** Compares the producer's results with the log, for the numbers from {@code from} on. */
         void check(int from, List<Integer> found);
     }
 
@@ -122,7 +122,7 @@ public final class TroubledTopics implements AutoCloseable {
                 .values();
     }
 
-    /** Ends all writers, and compares what they were told with what is there. */
+    /** Stops all writers, and compares their results with the log. */
     public void judge() {
         writers.forEach(Writer::end);
         for (Writer writer : writers) {

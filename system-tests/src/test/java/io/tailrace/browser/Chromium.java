@@ -179,7 +179,7 @@ final class Chromium implements AutoCloseable {
         patience(what).until(holds::getAsBoolean);
     }
 
-    /** What is drawn anew while it is looked at is looked at again. */
+    /** Retries if the page is redrawn during the check. */
     private static ConditionFactory patience(String what) {
         return Awaitility.await(what)
                 .atMost(PATIENCE)

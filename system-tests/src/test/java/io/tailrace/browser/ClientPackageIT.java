@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The browser's client as a package, installed in a project of somebody else, against a broker as it is by default. */
+/** The browser's client as a package, installed in another project, against a broker with default settings. */
 @Timeout(300)
 @Tag("browser")
 final class ClientPackageIT {

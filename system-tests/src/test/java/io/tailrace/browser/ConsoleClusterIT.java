@@ -44,7 +44,10 @@ final class ConsoleClusterIT {
 
     private static final int NODES = 3;
 
-    /** Of another server, with a token of one node, at the next: writes, reads that back, and is told what it may not. */
+    /**
+     * A page of another server that uses one node's token at the next node. It writes, reads that back, and gets an error for a
+     * forbidden request.
+     */
     private static final String PAGE =
             """
             <!doctype html><meta charset=utf-8><body><script type=module>
@@ -105,7 +108,7 @@ final class ConsoleClusterIT {
         write();
     }
 
-    /** Only the first one, which has the console, lets everybody in. */
+    /** Only the first one, which has the console, admits all users. */
     private static void start(int node) throws Exception {
         cluster.start(
                 node, "http.port", PORTS.get(node).toString(), "http.authentication", node == 1 ? "none" : "basic");

@@ -134,7 +134,7 @@ final class ConsoleIT {
             assertThat(browser.find("dialog input[name=topic]").getDomProperty("value"))
                     .isEqualTo("orders");
         }
-        // A page that asks once more for what it has just deleted is told so.
+        // A page that asks once more for what it has just deleted gets an error.
         assertThat(browser.complaints()).allMatch(line -> line.contains("status of 404"));
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
-/** The console, for who logs in at the company's own log-in service; and what it shows of the audit. */
+/** The console with a login at the company's own login service, and its view of the audit log. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleLoginPageIT {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 
-/** The pages of the console: found again by their address, usable by keyboard and by who does not see them, and calm while things change. */
+/** The pages of the console: found again by their address, usable by keyboard and screen reader, and calm while things change. */
 @Timeout(300)
 @Tag("browser")
 @TestMethodOrder(OrderAnnotation.class)

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page of a share group: who has which records, and dead letters that are sent again. */
+/** The page of a share group: the members' locked records, and dead letters that are sent again. */
 @Timeout(300)
 @Tag("browser")
 final class ConsoleSharesIT {

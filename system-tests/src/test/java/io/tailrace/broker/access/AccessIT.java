@@ -73,7 +73,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** TLS, SASL and rules of access, with stock clients. Who comes by the plain listener is ANONYMOUS, and may do everything here. */
+/** TLS, SASL and access rules, with stock clients. A client of the plain listener is ANONYMOUS, and may do everything here. */
 class AccessIT {
 
     @TempDir
@@ -505,7 +505,7 @@ class AccessIT {
                 .get(30, TimeUnit.SECONDS);
     }
 
-    /** Whom a listener says it is; believed without a check. */
+    /** The identity in a listener's certificate, without verifying it. */
     private static String certificateOf(String listener) throws Exception {
         SSLContext credulous = SSLContext.getInstance("TLS");
         credulous.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);

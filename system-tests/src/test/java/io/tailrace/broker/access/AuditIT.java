@@ -44,7 +44,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an administrator does and what others are refused, as the topic for it tells. Who comes by the plain listener may do everything here. */
+/**
+ * An administrator's changes and other users' denied requests, as the audit topic shows them. A client of the plain listener may
+ * do everything here.
+ */
 class AuditIT {
 
     private static final String AUDIT = "__audit";

@@ -74,7 +74,7 @@ class AuditedDayIT {
     private Admin admin;
     private Admin alice;
 
-    /** What is to be told of something, and how it ended; nothing if that does not matter. */
+    /** The expected start of an event's text, and its outcome; nothing if that does not matter. */
     private record Told(String begins, String ends) {}
 
     private final List<Told> expected = new ArrayList<>();

@@ -52,7 +52,7 @@ class ConsoleLoginIT {
     private static Issuer issuer;
     private static BrokerFixture broker;
 
-    /** One who keeps cookies and goes where it is sent. */
+    /** A client that keeps cookies and follows redirects. */
     private static final class Browser {
 
         private final CookieManager cookies = new CookieManager();
@@ -69,7 +69,7 @@ class ConsoleLoginIT {
             return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
         }
 
-        /** Opens the console, and says who it is where it is asked. */
+        /** Opens the console, and logs in where it is asked to. */
         HttpResponse<String> logIn(String user) throws Exception {
             HttpResponse<String> asked = get(broker.web());
             assertThat(asked.uri().toString()).startsWith(issuer.url("/authorize"));

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** The port of browsers with a certificate of its own, which somebody renews. */
+/** The port for browsers with a certificate of its own, which is renewed. */
 @Timeout(120)
 final class GatewayTlsIT {
 

@@ -35,7 +35,8 @@ import org.jose4j.jwt.JwtClaims;
 import org.jose4j.lang.JoseException;
 
 /**
- * A log-in service on this machine: gives tokens, and shows its public key. It believes everybody who names himself, on a page for browsers (OpenID Connect) too.
+ * A login service on this machine: it issues tokens and publishes its public key. It accepts any user name, also on a page for
+ * browsers (OpenID Connect).
  */
 public final class Issuer implements AutoCloseable {
 
@@ -119,7 +120,7 @@ public final class Issuer implements AutoCloseable {
         return "https://127.0.0.1:" + https.getAddress().getPort() + "/keys";
     }
 
-    /** Gives a token to who asked for the code, as PKCE has it. */
+    /** Issues a token to the client that asked for the code, as PKCE requires. */
     private void redeem(HttpExchange exchange) throws IOException {
         Map<String, String> brought =
                 fields(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
@@ -163,7 +164,7 @@ public final class Issuer implements AutoCloseable {
         saying = more;
     }
 
-    /** How often somebody has asked for a token. */
+    /** How many tokens were requested. */
     int given() {
         return given.get();
     }

@@ -96,7 +96,7 @@ class QuotasIT {
         return admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get(30, TimeUnit.SECONDS);
     }
 
-    /** @return the longest that the client was told to wait, ms */
+    /** @return the longest throttle time that the client got, in ms */
     private static double waited(Map<?, ? extends Metric> metrics, String name) {
         return metrics.values().stream()
                 .filter(it -> it.metricName().name().equals(name))

@@ -53,7 +53,7 @@ class RenewedNodeCertificateIT {
         }
     }
 
-    /** Whose certificates somebody sees who connects to the ports. */
+    /** The holders of the certificates that the ports present. */
     private static List<String> shown(int firstPort) throws IOException, GeneralSecurityException {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < 3; i++) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Somebody who does not know the cluster's secret, at the three ports that are for nodes. */
+/** A peer without the cluster's secret, at the three ports that are for nodes. */
 class StrangersIT {
 
     private static final String HOST = "127.0.0.1";
@@ -45,7 +45,7 @@ class StrangersIT {
 
     private final Vertx vertx = Vertx.vertx();
     private final NetClient client =
-            vertx.createNetClient(); // Vert.x closes its connections when nobody refers to it any more
+            vertx.createNetClient(); // Vert.x closes its connections when it is no longer referenced
     private ClusterProcesses nodes;
 
     @BeforeEach
@@ -138,7 +138,7 @@ class StrangersIT {
     /**
      * Does what a node does until it has to prove itself.
      *
-     * @param asks whether the port has to be told first that TLS comes
+     * @param asks whether TLS must be announced to the port first
      * @return from where
      */
     private String encrypt(int port, boolean asks, ClientSSLOptions options) throws Exception {
@@ -156,7 +156,7 @@ class StrangersIT {
             done(socket.write(Buffer.buffer().appendInt(TLS.length()).appendString(TLS)));
             done(agreed.future());
         }
-        // Who is refused in TLS 1.3 learns of it after his own handshake, or never.
+        // In TLS 1.3 a rejected client learns of it after its own handshake, or never.
         socket.upgradeToSsl(options).onComplete(any -> {});
         return from;
     }

@@ -91,7 +91,7 @@ class TokenLoginIT {
     static void start() throws Exception {
         issuer = new Issuer();
         Certificates certificates = new Certificates(dir);
-        Path own = certificates.identity("issuer"); // signed by nobody that the JVM trusts
+        Path own = certificates.identity("issuer"); // not signed by an authority that the JVM trusts
         Path trusted = certificates.trusting("trusted", own);
         broker = BrokerFixture.start(
                 dir.resolve("data"),

@@ -22,13 +22,13 @@ record Anomaly(Kind kind, String detail) {
         INCONSISTENT_OFFSET,
         /** Records of one producer in another order than it sent them. */
         REORDERED_SEND,
-        /** A consumer was shown what nobody sent, or what certainly failed. */
+        /** A consumer got a record that was never sent, or that certainly failed. */
         PHANTOM_READ,
         /** Some records of a transaction are there at the end, and some are not. */
         TORN_TRANSACTION,
         /** A consumer went on past a record without being shown it. */
         POLL_SKIP,
-        /** A consumer went back without having been told to. */
+        /** A consumer went back without a seek. */
         NONMONOTONIC_POLL,
         /** A committed position was lower than one acknowledged before, or gone. */
         COMMIT_WENT_BACK,
@@ -40,7 +40,7 @@ record Anomaly(Kind kind, String detail) {
         NO_RECOVERY,
         /** A class of faults of which there was none: the run says nothing of it. */
         NO_FAULT,
-        /** A commit that nobody had heard the end of took effect after a later one: Kafka does not forbid it. */
+        /** A commit with an unknown outcome took effect after a later one: Kafka does not forbid it. */
         LATE_COMMIT;
 
         boolean forbidden() {

@@ -161,7 +161,7 @@ final class ChaosRun {
             return true;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof TopicExistsException) {
-                return true; // an earlier call did it, and nobody heard of it
+                return true; // an earlier call did it, and its response was lost
             }
             throw e;
         }
@@ -195,7 +195,7 @@ final class ChaosRun {
         }
     }
 
-    /** Whether anything is missing cannot be told without a last look; a cluster that is not whole may be able to show all. */
+    /** Only a last read shows whether anything is missing; an incomplete cluster may still be able to serve all records. */
     private void lookAllTheSame(String bootstrap) {
         if (history.operations().stream().noneMatch(it -> it instanceof Poll poll && poll.mode() == Mode.FINAL)) {
             try {
@@ -206,7 +206,7 @@ final class ChaosRun {
         }
     }
 
-    /** One that nobody can end would hold up committed readers for ever. */
+    /** A transaction that cannot be ended would block read_committed consumers for ever. */
     private void untilNoTransactionIsOpen(String bootstrap) throws InterruptedException {
         long patienceMs = history.nowMs() + 120_000;
         Map<String, Object> uncommitted = new HashMap<>(ConsumerLoop.config(bootstrap));

@@ -23,11 +23,11 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The judge: finds in a history what a log must not do. Pure: the same history gives the same anomalies in the same order.
  *
- * <p>It knows nothing of brokers. All it takes for granted is that values are unique, that producers were idempotent, that a producer's
- * sequence is the order of its calls, and that the final reader read every partition from its beginning to its end when nobody wrote any more.
+ * <p>It knows nothing of brokers. It assumes only that values are unique, that producers were idempotent, and that a producer's
+ * sequence is the order of its calls. The final reader must have read every partition completely after the last write.
  *
- * <p>What is <em>known</em> of a partition is a map from offset to the values seen there: by whoever was acknowledged there, and by whoever
- * polled there. Offsets may have holes (control batches take some), so only known offsets are ever missed.
+ * <p>What is <em>known</em> of a partition is a map from offset to the values that acknowledgements and polls showed there.
+ * Offsets may have holes (control batches take some), so only known offsets are ever missed.
  */
 final class Checker {
 
@@ -163,7 +163,7 @@ final class Checker {
             for (Send send : sends) {
                 Set<Long> offsets = it.offsetsOfValue.getOrDefault(send.value(), Set.of());
                 if (offsets.size() != 1) {
-                    continue; // not there, or a duplicate, which is told of already
+                    continue; // not there, or a duplicate, which is already reported
                 }
                 long offset = offsets.iterator().next();
                 if (before != null && offset <= beforeOffset) {
@@ -178,7 +178,7 @@ final class Checker {
         });
     }
 
-    /** All or nothing, also where nobody knows which. What is known is judged record by record. */
+    /** All or nothing, even where the outcome is unknown. Known outcomes are judged record by record. */
     private void transactions() {
         Set<Long> there = new HashSet<>();
         partitions.values().forEach(it -> there.addAll(it.finalValues));

@@ -24,7 +24,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 
-/** What an admin client is told of the cluster. Every question may go without an answer. */
+/** The cluster as an admin client sees it. Every request may go unanswered. */
 final class ClusterView implements AutoCloseable {
 
     private static final int CONNECT_MS = 1_000;

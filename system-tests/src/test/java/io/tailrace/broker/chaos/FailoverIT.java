@@ -35,8 +35,9 @@ import org.apache.kafka.common.serialization.VoidSerializer;
 import org.junit.jupiter.api.Test;
 
 /**
- * How long clients wait when the leader of their partition is killed, or held: the longest time between two acknowledgements, and between two
- * records read, around it. Or when all nodes are killed at once: from their start on until a record is acknowledged, and one read. The times are told and not judged, as they are the machine's too; that nothing is lost is judged.
+ * How long clients wait when the leader of their partition is killed or paused: the longest time between two acknowledgements,
+ * and between two records read. Or when all nodes are killed at once: from their start until a record is acknowledged, and one
+ * read. The times are printed but not asserted, as they depend on the machine. The test asserts that nothing is lost.
  */
 class FailoverIT {
 
@@ -47,7 +48,7 @@ class FailoverIT {
     private static final int NODES = 3;
     private static final int EVERY_MS = 10;
 
-    /** Longer than anybody may need to miss it. */
+    /** Longer than any node needs to notice it. */
     private static final int PAUSE_MS = 15_000;
 
     private enum By {

@@ -3,7 +3,7 @@ package io.tailrace.broker.chaos;
 
 import java.util.List;
 
-/** Times, told as a person wants them. */
+/** Formats times for people. */
 final class Figures {
 
     private Figures() {}

@@ -92,7 +92,10 @@ final class Nemesis {
         history.note("whole again after " + after + ", in " + (history.nowMs() - beganMs) + " ms");
     }
 
-    /** Waits until what was corrupted has been found and copied anew, or has gone by itself, and all is in sync again. */
+    /**
+     * Waits until the corruption has been found and repaired by a copy, or has gone by itself, and all replicas are in sync
+     * again.
+     */
     void untilSound() throws IOException {
         awaitSound(rotten);
         if (!rotten.isEmpty()) {
@@ -150,7 +153,7 @@ final class Nemesis {
         }
     }
 
-    /** Who matters most, or anybody. */
+    /** The most important node, or any. */
     private int target() {
         int any = 1 + random.nextInt(cluster.size());
         return switch (random.nextInt(4)) {

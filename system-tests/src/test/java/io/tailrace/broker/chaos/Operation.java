@@ -13,7 +13,7 @@ sealed interface Operation {
         OK,
         /** Certainly not done. */
         FAILED,
-        /** Nobody told: it may have been done, or be done yet. */
+        /** There was no response: it may have been done, or be done yet. */
         UNKNOWN
     }
 
@@ -65,7 +65,7 @@ sealed interface Operation {
     /**
      * A position was committed.
      *
-     * @param consumer who committed it
+     * @param consumer the consumer that committed it
      * @param offset of the next record that the group is to read
      */
     record Commit(int consumer, String group, TopicPartition partition, long offset, long endedMs, Outcome outcome)

@@ -74,8 +74,8 @@ final class ProducerLoop extends ClientLoop {
                 Map.entry("bootstrap.servers", bootstrap),
                 Map.entry("acks", "all"),
                 Map.entry("enable.idempotence", true),
-                // Never: when a batch expires, the client takes a new epoch and sends the batches behind it anew, which
-                // may be in the log already.
+                // Never: when a batch expires, the client takes a new epoch and resends the later batches, which may be
+                // in the log already.
                 Map.entry("delivery.timeout.ms", Integer.MAX_VALUE),
                 Map.entry("request.timeout.ms", 3_000),
                 Map.entry("max.block.ms", 10_000),
@@ -131,7 +131,7 @@ final class ProducerLoop extends ClientLoop {
                 }
             });
         } catch (KafkaException failed) {
-            // Nothing was queued; the callback may or may not have been told.
+            // Nothing was queued; the callback may or may not have been called.
             history.add(new Send(
                     id, sequence, to, value, beganMs, history.nowMs(), Outcome.UNKNOWN, -1, failed.toString()));
             unusable[0] = true;

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes that begin to encrypt what they say to each other, and then show another certificate, one after the other, under a stock producer and consumer, who must not hear of
- * it. {@code bin/chaos certificates}; a dozen restarts take minutes.
+ * Nodes turn on encryption between each other and then change their certificates, one after the other. A stock producer and
+ * consumer must not notice. {@code bin/chaos certificates}; a dozen restarts take minutes.
  */
 @EnabledIfSystemProperty(named = "tailrace.chaos.certificates", matches = "true")
 class RollingCertificatesIT {

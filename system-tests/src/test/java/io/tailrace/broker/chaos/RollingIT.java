@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What operators do to a cluster on an ordinary day, under a stock producer and consumer, who must not hear of it: every node is restarted in turn, one
- * is added, another's partitions move to it with Apache Kafka's own tool and a throttle, and that one is taken out.
+ * Ordinary operations on a cluster, which a stock producer and consumer must not notice. Every node is restarted in turn, and one
+ * is added. Another's partitions move to it with Apache Kafka's own tool and a throttle, and that node is removed.
  *
  * <p>Small in the build; {@code bin/chaos rolling --nodes 5 --partitions 2000} for more.
  */

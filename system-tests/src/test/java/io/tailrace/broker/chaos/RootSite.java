@@ -14,11 +14,11 @@ import java.util.Set;
  * Each node in a network namespace of its own on one bridge, with an ext4 file system of its own in a file. Needs Linux, root, iproute2,
  * util-linux, e2fsprogs and perl; no kernel modules for filtering.
  *
- * <p><b>Cutting a link one way</b>: the sender is told a false hardware address of the receiver. Its packets go out and are taken by nobody,
- * as with a broken cable: nothing is refused, and nothing is told.
+ * <p><b>Cutting a link one way</b>: the sender gets a false hardware address for the receiver. Its packets vanish, as with a
+ * broken cable: nothing is refused or reported.
  *
- * <p><b>Power</b>: ext4's own shutdown call drops what is in memory and was not synced ({@code EXT4_IOC_SHUTDOWN}, without a flush of its
- * journal), then the file system is mounted anew from what is in the file.
+ * <p><b>Power</b>: ext4's own shutdown call drops unsynced data in memory ({@code EXT4_IOC_SHUTDOWN}, without a flush of its
+ * journal). Then the file system is mounted again from its file.
  *
  * <p><b>Slowness</b>: {@code fsfreeze} holds writers and syncs.
  */

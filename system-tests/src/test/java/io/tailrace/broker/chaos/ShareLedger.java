@@ -27,7 +27,7 @@ final class ShareLedger {
         return entries.computeIfAbsent(offset, first -> new Entry());
     }
 
-    /** A member has got it. Returns whether one behind it with the same key was given to somebody before. */
+    /** A member has got it. Returns whether a later record with the same key was delivered before. */
     synchronized boolean isLate(String key, long offset) {
         return newest.merge(key, offset, Math::max) > offset;
     }
@@ -47,7 +47,7 @@ final class ShareLedger {
         entry(offset).rejected++;
     }
 
-    /** Accepted or rejected, and nobody knows whether the broker has heard. */
+    /** Accepted or rejected, but it is unknown whether the broker got that. */
     synchronized void unsure(long offset) {
         entry(offset).isUnsure = true;
     }

@@ -29,7 +29,7 @@ interface Site extends AutoCloseable {
 
     void thaw(int node);
 
-    /** Throws away what a node's disk had not been told to sync; the node must be dead. The disk is usable again afterwards. */
+    /** Discards the unsynced data on a node's disk; the node must be dead. The disk is usable again afterwards. */
     void cutPower(int node);
 
     @Override

@@ -83,7 +83,7 @@ final class TransactionLoop extends ClientLoop {
     private int transaction(KafkaProducer<Void, ByteBuffer> producer, int id, long sequence) throws Exception {
         producer.beginTransaction();
         List<Written> written = new ArrayList<>();
-        Outcome outcome = Outcome.FAILED; // as long as nobody has asked for the commit
+        Outcome outcome = Outcome.FAILED; // until the commit is requested
         String error = "taken back";
         try {
             int count = 1 + random.nextInt(RECORDS_MAX);

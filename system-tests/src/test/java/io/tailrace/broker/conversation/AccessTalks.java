@@ -18,7 +18,7 @@ import static org.apache.kafka.common.protocol.ApiKeys.UPDATE_FEATURES;
 import java.util.List;
 import java.util.Map;
 
-/** About who may do what and how much of it, and about the cluster. */
+/** About access rules and quotas, and about the cluster. */
 final class AccessTalks {
 
     private AccessTalks() {}

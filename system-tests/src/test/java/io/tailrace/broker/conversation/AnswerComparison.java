@@ -39,10 +39,10 @@ final class AnswerComparison {
             "base_offset",
             "producer_id");
 
-    /** Where an error differs, or who leads a group, all that comes with it differs: then this field alone is told. */
+    /** If an error or a group's leader differs, all dependent fields differ too, so only this field is reported. */
     private static final List<String> DECIDING = List.of("error_code", "leader");
 
-    /** @param field its path, without what tells elements apart */
+    /** @param field its path, without the keys of elements */
     record Difference(String field, Object expected, Object actual) {
 
         @Override

@@ -63,7 +63,7 @@ final class KafkaPeerIT {
                     Talkers withNode = new Talkers(node.port())) {
                 Deque<Portion> begun = new ArrayDeque<>();
                 for (Iterator<Long> seeds = seeds().iterator(); seeds.hasNext() || !begun.isEmpty(); ) {
-                    // One portion waits, so that nobody is idle while the last ones of the other are answered.
+                    // One portion waits, so that no worker is idle while the last ones of the other are answered.
                     while (seeds.hasNext() && begun.size() < 2) {
                         begun.add(begin(seeds, versions, withKafka, withNode));
                     }

@@ -16,9 +16,8 @@ import java.util.concurrent.TimeUnit;
 public final class KafkaProcess implements AutoCloseable {
 
     /**
-     * What a node of ours is started with too, as pairs of key and value: one partition for each kind of coordinator, no waiting, rules of
-     * access that bind nobody here, and nothing that is forgotten for its age: records are as old as
-     * these conversations.
+     * Settings that our node gets too, as pairs of key and value. One partition for each kind of coordinator, no waiting, and
+     * access rules that restrict no client here. Nothing expires, because the records are as old as these conversations.
      */
     static final String[] SHARED_SETTINGS = {
         "offsets.topic.num.partitions", "1",

@@ -2,10 +2,10 @@
 package io.tailrace.broker.conversation;
 
 /**
- * Stands in a request for what this broker told earlier: a member id, say, or the id of a topic.
+ * A placeholder in a request for a value from an earlier response of this broker, such as a member id or topic id.
  *
  * @param what its name in a {@link Memory}
- * @param otherwise sent if the broker never told it
+ * @param otherwise sent if the broker never returned it
  */
 record Learned(String what, Object otherwise) {
 

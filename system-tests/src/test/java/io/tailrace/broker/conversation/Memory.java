@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What one broker told in one conversation, as far as later requests need it. */
+/** The values from one broker's responses in one conversation that later requests need. */
 final class Memory {
 
     /** No error, and the one that hands out a member id: MEMBER_ID_REQUIRED. */

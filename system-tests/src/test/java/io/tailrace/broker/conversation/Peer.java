@@ -18,7 +18,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
-/** Speaks one conversation with one broker, over sockets, and tells what came back. */
+/** Runs one conversation with one broker, over sockets, and returns the responses. */
 final class Peer implements AutoCloseable {
 
     /** In place of an answer, the field that says what happened. */
@@ -77,7 +77,10 @@ final class Peer implements AutoCloseable {
         }
     }
 
-    /** What the broker serves. It makes the topics of its coordinators, and gives away the first producer ids: 0 else stands for none, and others are told by mistake. */
+    /**
+     * The APIs that the broker serves. It also creates the coordinators' topics and uses up the first producer ids: 0 would stand
+     * for none, and other low ids could match by mistake.
+     */
     static Map<String, Object> greet(int port) throws IOException {
         try (Peer peer = new Peer(port, "")) {
             for (int type = 0; type < 2; type++) {

@@ -15,8 +15,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /**
  * The answers of one conversation without what two brokers can't have in common: ids, times, addresses and the wording of errors.
  *
- * <p>What a broker made up is named after the step that told it first, so a value that one of two brokers doesn't tell shifts no other name.
- * Elements that belong to other conversations are left out.
+ * <p>A value that a broker generated is named after the step that first returned it. So a value that only one of two brokers
+ * returns shifts no other name. Elements that belong to other conversations are left out.
  */
 final class PlainForm {
 
@@ -27,7 +27,7 @@ final class PlainForm {
             "producer_id",
             "ongoing_txn_producer_id",
             "session_id");
-    /** The same wherever it is told, so its name will do. */
+    /** The same in every response, so its name will do. */
     private static final Set<String> PLACES = Set.of("cluster_id", "log_dir", "host", "port");
 
     private static final Set<String> SIZES =

@@ -12,8 +12,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * Waits until a change that was answered has arrived everywhere in the broker: both brokers may answer before that, and then the next answer
  * would be a matter of luck.
  *
- * <p>Metadata arrive in order. So a quota that was set after the change, and is there, tells that the change is there too. Twice, as the
- * first may come in one piece with the change, and be told of before the change has had all its effects.
+ * <p>Metadata arrive in order. So if a quota that was set after the change is visible, the change is too. This is done twice, as
+ * the first quota may arrive together with the change, before that has had all its effects.
  */
 final class Settling {
 

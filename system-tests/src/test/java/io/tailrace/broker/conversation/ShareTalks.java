@@ -141,7 +141,7 @@ final class ShareTalks {
                 talk.one(List.of(1), List.of(1), List.of(2), List.of(3), List.of(1, 3), List.of(9), List.of())));
     }
 
-    /** Sessions, and acknowledgements of records that nobody has. */
+    /** Sessions, and acknowledgements of records that no member holds. */
     static void sessions(Talk talk) {
         talk.ask(PRODUCE);
         Object[] member = {"member_id", FIRST, "acknowledgement_batches", List.of()};

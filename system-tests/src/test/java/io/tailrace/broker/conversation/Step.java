@@ -19,7 +19,10 @@ record Step(int connection, ApiKeys api, short version, Map<String, Object> mess
         return api != ApiKeys.PRODUCE || ((Number) message.get("acks")).intValue() != 0;
     }
 
-    /** Whether the answer tells of other conversations as well: of all topics come those whose names are first, and addresses are nobody's own. */
+    /**
+     * Whether the response covers other conversations as well: a list of all topics starts with the first names, and addresses
+     * are shared.
+     */
     boolean isAboutOthers() {
         return api == ApiKeys.DESCRIBE_TOPIC_PARTITIONS && List.of().equals(message.get("topics"))
                 || api == ApiKeys.DESCRIBE_CLIENT_QUOTAS && List.of().equals(message.get("components"));

@@ -14,7 +14,7 @@ record Versions(Map<ApiKeys, Range> ranges) {
 
     record Range(short lowest, short highest) {}
 
-    /** @param told the answers to two ApiVersions requests */
+    /** @param told the responses to two ApiVersions requests */
     static Versions both(Map<String, Object> told, Map<String, Object> otherTold) {
         Map<ApiKeys, Range> others = ranges(otherTold);
         Map<ApiKeys, Range> both = new EnumMap<>(ApiKeys.class);

@@ -113,7 +113,7 @@ final class ConnectIT {
                         "lines-" + pair)));
     }
 
-    /** Each task runs, and each of these workers, and nobody else, has some. */
+    /** Each task runs, and exactly these workers have some. */
     private static void assertShared(ConnectWorker asked, ConnectWorker... among) throws Exception {
         Set<String> addresses = new HashSet<>();
         for (ConnectWorker worker : among) {

@@ -36,9 +36,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A word count of Kafka Streams in two instances, with a store, a window and a join: repartition topics whose records are deleted when they were read, and
- * changelogs by which whoever takes over restores the counts. With the classic protocol, where Streams itself shares the tasks out, and as a streams group,
- * where the broker does. At least once; and exactly once, where what an instance read, counted and wrote is one transaction.
+ * A word count of Kafka Streams in two instances, with a store, a window and a join. It uses repartition topics, which are purged
+ * after reading, and changelogs, from which a successor restores the counts. It runs with the classic protocol, where Streams
+ * assigns the tasks, and as a streams group, where the broker does. It runs at least once, and exactly once, where an instance
+ * reads, counts and writes in one transaction.
  */
 @Tag("ecosystem")
 @Timeout(600)

@@ -10,15 +10,15 @@ import java.util.Map;
 /**
  * Finds what came twice though it had been committed, in what members printed. Pure; {@code DeliveryJudgeTest} plants each mistake.
  *
- * <p>A record may come again if its first reader died before it had committed it. So there are two questions, by what members tell: those that
- * print their commits are asked whether anything came <i>after</i> a commit beyond it was answered; of those that do not, it is known what the
- * broker had for them when they were dead, and nothing else excuses a second reading.
+ * <p>A record may come again if its first reader died before it had committed it. For members that print their commits, no record
+ * may come <i>after</i> a commit beyond it was answered. For the others, only records beyond the broker's committed offset at
+ * their death may come again.
  */
 final class DeliveryJudge {
 
     private DeliveryJudge() {}
 
-    /** A record as a member printed it; {@code ms} is 0 for members that tell no time. */
+    /** A record as a member printed it; {@code ms} is 0 for members that print no time. */
     record Delivery(String member, int partition, long offset, String value, long ms) {}
 
     /** A commit that was answered. */

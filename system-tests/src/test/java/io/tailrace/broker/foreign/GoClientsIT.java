@@ -14,8 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Sarama and franz-go, unchanged, against a node. Sarama asks for what the version of Kafka has that it is told, 2.8 by default, whatever the
- * broker offers; franz-go for the newest that both know. Go has to be installed; the clients come from its module proxy, as go.sum pins them.
+ * Sarama and franz-go, unchanged, against a node. Sarama uses the requests of its configured Kafka version, 2.8 by default,
+ * whatever the broker offers; franz-go uses the newest that both know. Go has to be installed; the clients come from its module
+ * proxy, as go.sum pins them.
  */
 @Tag("foreign-clients")
 @Timeout(600)

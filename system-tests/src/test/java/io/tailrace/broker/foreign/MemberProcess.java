@@ -20,8 +20,8 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * The stock Java consumer as a member in a process of its own, which can be killed: one that is closed in its process takes its leave, whatever
- * it is told, if it speaks the consumer protocol. Prints what {@code member.js} prints.
+ * The stock Java consumer as a member in a process of its own, which can be killed. With the consumer protocol, a consumer that
+ * is closed always leaves its group. Prints what {@code member.js} prints.
  */
 public final class MemberProcess {
 
@@ -57,7 +57,7 @@ public final class MemberProcess {
                 take(consumer, consumer.poll(Duration.ofMillis(200)));
             }
         } catch (WakeupException leave) {
-            // Told to end: the consumer is closed and leaves.
+            // Asked to stop: the consumer is closed and leaves.
         }
     }
 
@@ -78,7 +78,7 @@ public final class MemberProcess {
             next.forEach((partition, offset) ->
                     say("C %d %d %d".formatted(partition.partition(), offset.offset(), System.currentTimeMillis())));
         } catch (CommitFailedException | RebalanceInProgressException | RetriableException outcome) {
-            // A rebalance: who reads these partitions next starts where the last commit was.
+            // A rebalance: the next reader of these partitions starts at the last commit.
         }
     }
 

@@ -67,7 +67,7 @@ final class ProcessFleet implements AutoCloseable {
     private final Set<String> written = ConcurrentHashMap.newKeySet();
     private final Set<String> sent = ConcurrentHashMap.newKeySet();
     private final Thread filler = new Thread(this::fill);
-    /** Who had what when the group was at rest last, by member id. */
+    /** The partitions of each member when the group was last stable, by member id. */
     private Map<String, Set<TopicPartition>> shares = Map.of();
 
     private volatile boolean filling = true;
@@ -184,8 +184,8 @@ final class ProcessFleet implements AutoCloseable {
     }
 
     /**
-     * The members end as they would on Ctrl-C: they commit and leave. kcat 1.7 drops the record that it has in hand when it is told to end, and
-     * commits it all the same; so it must have none in hand.
+     * The members end as they would on Ctrl-C: they commit and leave. On that signal kcat 1.7 drops its current record but still
+     * commits it, so it must have none.
      */
     void leave(int count) throws InterruptedException {
         if (client == Client.KCAT) {
@@ -214,7 +214,7 @@ final class ProcessFleet implements AutoCloseable {
             assertThat(member.process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
         }
-        // Nobody else can have committed for them: their sessions last for seconds yet.
+        // No other member can have committed for them: their sessions last for seconds yet.
         Map<Integer, Long> committed = committed();
         for (Member member : dying) {
             member.killed = true;
@@ -233,8 +233,8 @@ final class ProcessFleet implements AutoCloseable {
     }
 
     /**
-     * Stable, each partition with one member, nobody without any; and then each member of today reads something. Where the client has a sticky
-     * assignor, nothing went from one to another of those who were there before.
+     * Waits until the group is stable, each partition has one member, each member has some, and each reads something. With a
+     * sticky assignor, no partition may have moved between the earlier members.
      */
     void untilShared(String when) {
         Map<String, Set<TopicPartition>> now = new HashMap<>();

@@ -186,7 +186,7 @@ final class GroupRulesIT {
         eventually(() -> assertThat(two.assignment()).hasSize(4));
     }
 
-    /** Its members are told another interval than those of other groups, and its session is another. */
+    /** Its members get another interval than those of other groups, and another session timeout. */
     @Test
     void aGroupHasSettingsOfItsOwn() throws Exception {
         node.topic("set", 2);

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that is told to stop, by SIGTERM, while clients work. */
+/** A node that gets SIGTERM while clients work. */
 final class DrainIT {
 
     private static final int PIPELINED = 5;

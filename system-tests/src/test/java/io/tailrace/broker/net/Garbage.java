@@ -236,7 +236,7 @@ enum Garbage {
 
     private static final byte[] BOMB = batch(bomb(), 1, 1);
 
-    /** Sends; the victim may hang up at any time, which is then told as an exception. */
+    /** Sends; the broker may close the connection at any time, which causes an exception. */
     abstract void send(RawClient client, Random random) throws IOException;
 
     private static byte[] random(Random random, int size) {

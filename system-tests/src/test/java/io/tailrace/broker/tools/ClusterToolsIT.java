@@ -179,7 +179,7 @@ class ClusterToolsIT {
         assertThat(quorumTool("--command-config", properties.toString(), "add-controller"))
                 .anyMatch(line -> line.startsWith("Added controller 4 with directory id "));
         assertThat(voters()).containsExactly(1, 2, 3, 4);
-        // A request that was begun before the controller handed over may be told that all is as it wanted it to be.
+        // A request that began before the controller changed may find its change already made.
         cluster.eventually(() -> assertThat(tool("--command-config", properties.toString(), "add-controller")
                         .printed())
                 .contains("DuplicateVoterException"));

@@ -21,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Every request about a group, sensible or not, in every state of a group of either kind, over the wire: the error that Apache Kafka gives.
  *
- * <p>What is expected, group-errors.txt, was told by Apache Kafka 4.3.1 with {@code group.initial.rebalance.delay.ms=0}. {@code
- * -Dtailrace.record-from=127.0.0.1:port} asks one anew.
+ * <p>The expected errors, group-errors.txt, come from Apache Kafka 4.3.1 with {@code group.initial.rebalance.delay.ms=0}.
+ * {@code -Dtailrace.record-from=127.0.0.1:port} records them again.
  */
 class GroupErrorsIT {
 
     private static final Path EXPECTED = Path.of("src", "test", "resources", "group-errors.txt");
     private static final String RECORD_FROM = System.getProperty("tailrace.record-from", "");
 
-    /** To tell a join that waits from one that is slow to answer: long where an answer is to come, short where none is. */
+    /** Distinguishes a join that waits from a slow response: long where a response is expected, short where none is. */
     private static final int PATIENCE_MS = 30_000;
 
     private static final int SILENCE_MS = 700;

@@ -32,9 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code kafka-consumer-groups.sh} and {@code kafka-groups.sh} in all their forms, on a group without members, a live classic group and a live
  * group of the consumer protocol.
  *
- * <p>What is expected, group-tools.txt, was printed by the same commands against Apache Kafka 4.3.1. {@code -Dtailrace.record-from=host:port}
- * writes it anew from an Apache Kafka that has just been set up. Member ids, ports and widths of columns are made alike, and lines sorted. So
- * are group epochs: a new group of the consumer protocol begins in epoch 2 there, in 1 here.
+ * <p>The expected output, group-tools.txt, was printed by the same commands against Apache Kafka 4.3.1.
+ * {@code -Dtailrace.record-from=host:port} records it again from a fresh Apache Kafka. Member ids, ports and widths of columns
+ * are made alike, and lines sorted. So are group epochs: a new group of the consumer protocol begins in epoch 2 there, in 1 here.
  */
 class GroupToolsIT {
 

@@ -46,8 +46,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group, asked over the wire by hand: brings it into a state, then sends one request of any kind and tells the error. The member that it
- * brings in is {@link #memberId} in {@link #generation}.
+ * Drives one group with raw requests: brings it into a state, then sends one request of any kind and returns the error. The
+ * member that it brings in is {@link #memberId} in {@link #generation}.
  */
 final class GroupWire implements AutoCloseable {
 
@@ -62,7 +62,7 @@ final class GroupWire implements AutoCloseable {
     private String memberId = "nobody";
     private int generation = 1;
 
-    /** @param patienceMs how long a join has to be without an answer to be told to wait */
+    /** @param patienceMs how long a join must be unanswered to count as waiting */
     GroupWire(int port, String group, int patienceMs) throws IOException {
         this.patienceMs = patienceMs;
         this.client = new RawClient(port);
@@ -94,7 +94,7 @@ final class GroupWire implements AutoCloseable {
                 .generationId();
     }
 
-    /** Somebody else joins, and waits for the member. */
+    /** Another member joins, and waits for this one. */
     void anotherJoins() throws IOException {
         other.send(ApiKeys.JOIN_GROUP, 3, 1, joinRequest("", "consumer", "range"));
         while (heartbeat(memberId, generation).equals("NONE")) {

@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/**
- * Tailrace as somebody has unpacked it: in a folder with a space in its name, used by somebody who is not root. Lines are typed there into a shell.
- */
+/** An unpacked Tailrace in a folder with a space in its name, used by a user other than root. Lines are typed there into a shell. */
 final class Installation implements AutoCloseable {
 
     private static final Path BUILT = Golden.REPOSITORY.resolve("verticles/target");

@@ -101,7 +101,7 @@ public final class ToolHost {
         }
     }
 
-    /** As a JVM tells why its main ended. */
+    /** Prints a failure as a JVM does when its main method throws. */
     private static void tell(Throwable failure, PrintStream terminal) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             terminal.println(cause);

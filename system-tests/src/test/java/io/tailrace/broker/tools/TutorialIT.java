@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What tutorials about Kafka tell people to type, letter by letter but for the ports. */
+/** The commands of Kafka tutorials, letter by letter except for the ports. */
 class TutorialIT {
 
     private static Installation installation;
