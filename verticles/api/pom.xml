@@ -17,6 +17,7 @@
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-log-store</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-partitions</artifactId></dependency>

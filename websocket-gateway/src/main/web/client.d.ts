@@ -12,12 +12,29 @@ export interface TailraceRecord {
   key: Bytes;
   value: Bytes;
   headers: [name: string, value: Bytes][];
+  /** Present if the key or the value names a schema of the registry. */
+  decoded?: { key?: Decoded; value?: Decoded };
+}
+
+/** A key or value as the node has decoded it; it has either `json` or `error`. */
+export interface Decoded {
+  /** Missing if a header names an unknown GUID. */
+  id?: number;
+  format?: 'AVRO' | 'PROTOBUF' | 'JSON';
+  /** JSON text. */
+  json?: string;
+  error?: string;
 }
 
 /** As a subscription gives it. `subscribe<Order>('orders')` says what `json` is; nothing checks that. */
 export interface JsonRecord<T = any> extends TailraceRecord {
-  /** The value, parsed when it is asked for; null if there is none. Throws a TailraceError if the value is not JSON. */
+  /**
+   * The value, parsed when it is asked for; null if there is none. Throws a TailraceError if the value is neither JSON nor decoded by a schema. In decoded
+   * values, whole numbers beyond Number.MAX_SAFE_INTEGER are strings.
+   */
   readonly json: T;
+  /** The same for the key. */
+  readonly keyJson: any;
 }
 
 export type From =
@@ -82,6 +99,8 @@ export interface SubscribeOptions {
   window?: { records: number; bytes: number };
   /** Be a member of the topic, or of the key in `filter`, while this subscription is open: see `presence`. */
   presence?: { data?: { [field: string]: unknown } };
+  /** False for a page that decodes Avro or Protobuf itself: the node then sends the stored bytes only. */
+  decode?: boolean;
   signal?: AbortSignal;
   /** Without it a gap ends the iteration with a GapError. */
   onGap?: (gap: Gap) => void;
@@ -159,7 +178,13 @@ export interface Presence extends AsyncIterableIterator<Member[]>, AsyncDisposab
 }
 
 export interface PublishOptions {
-  key?: string | ArrayBuffer | ArrayBufferView | null;
+  /** Anything else than a string, bytes or null is written as JSON. */
+  key?: string | ArrayBuffer | ArrayBufferView | null | number | bigint | object;
+  /**
+   * Stores JSON in the format of the newest schema of a subject; a string is taken for JSON text. `true` encodes the value by the subject `TOPIC-value`. In the
+   * object, `true` stands for `TOPIC-key` or `TOPIC-value`, and a string names another subject. `message` selects a Protobuf message other than the first.
+   */
+  encode?: boolean | { key?: boolean | string; value?: boolean | string; message?: string };
   /** By name, or as a list of pairs, in which a name can come twice. */
   headers?: { [name: string]: Bytes | ArrayBuffer | ArrayBufferView } | [name: string, value: Bytes | ArrayBuffer | ArrayBufferView][];
   partition?: number;

@@ -39,9 +39,9 @@ const ROUNDS_FOR_RECORDS = 8;
 
 const OPTIONS = {
   connect: ['WebSocket', 'token', 'name'],
-  subscribe: ['from', 'partitions', 'group', 'filter', 'mode', 'everyMs', 'window', 'presence', 'signal', 'onGap', 'onEvent'],
+  subscribe: ['from', 'partitions', 'group', 'filter', 'mode', 'everyMs', 'window', 'presence', 'decode', 'signal', 'onGap', 'onEvent'],
   share: ['group', 'window', 'signal', 'onEvent'],
-  publish: ['key', 'headers', 'partition', 'onWait'],
+  publish: ['key', 'headers', 'partition', 'encode', 'onWait'],
   presence: ['key', 'data', 'signal', 'onEvent'],
 };
 
@@ -204,6 +204,7 @@ class Tailrace {
         if (this.#open) this.#begin(sub);
         else this.#dial();
       },
+      has: (feature) => this.#features.includes(feature),
       send: (frame) => this.#open && this.#send(frame),
       ask: (frame) => new Promise((resolve, reject) => {
         if (!this.#open) return reject(new TailraceError('unavailable', true, 'not connected'));
@@ -235,18 +236,20 @@ class Tailrace {
    *
    * @param {string} topic
    * @param {unknown} value
-   * @param {{ key?: any, headers?: any, partition?: number, onWait?: (why: { partition: number, text: string }) => void }} options
+   * @param {{ key?: any, headers?: any, partition?: number, encode?: boolean | { key?: boolean | string, value?: boolean | string, message?: string }, onWait?: (why: { partition: number, text: string }) => void }} options
    * @returns {Promise<{ partition: number, offset?: number }>}
    */
   publish(topic, value, options = {}) {
     return new Promise((resolve, reject) => {
       check('publish', options);
-      const { key, headers, partition, onWait } = options;
+      const { key, headers, partition, encode, onWait } = options;
+      const encodes = typeof encode === 'object' ? encode : { value: encode };
       if (this.#closed) return reject(closed());
       if (value === undefined) return reject(unwritable('there is no value; null deletes the key on a compacted topic'));
       const seq = this.#nextId++;
-      const frame = { type: 'pub', seq, topic, value: bytes(value) };
-      if (key !== undefined) frame.key = bytes(key);
+      const frame = { type: 'pub', seq, topic, value: encodes?.value ? jsonToEncode(value) : bytes(value) };
+      if (key !== undefined) frame.key = encodes?.key ? jsonToEncode(key) : bytes(key);
+      if (encode) frame.encode = encode;
       // A list of pairs can have one name twice.
       if (headers) frame.headers = (Array.isArray(headers) ? headers : Object.entries(headers)).map(([name, it]) => [name, bytes(it)]);
       if (partition !== undefined) frame.partition = partition;
@@ -558,25 +561,34 @@ class Tailrace {
 class Received {
   #json;
 
-  constructor({ offset, timestamp, key, value: content, headers: pairs }, partition) {
+  constructor({ offset, timestamp, key, value: content, headers: pairs, decoded }, partition) {
     this.offset = offset;
     this.timestamp = timestamp;
     this.key = value(key);
     this.value = value(content);
     this.headers = headers(pairs);
     this.partition = partition;
+    if (decoded) this.decoded = decoded;
   }
 
   /** Parsed when a program asks for it, so that a value without JSON ends no subscription. */
   get json() {
-    if (this.#json === undefined) {
-      try {
-        this.#json = JSON.parse(this.value instanceof Uint8Array ? '' : this.value);
-      } catch {
-        throw new TailraceError('invalid-record', false, `the value of record ${this.offset} in partition ${this.partition} is not JSON; "value" has it as it is`);
-      }
-    }
+    if (this.#json === undefined) this.#json = this.#parse('value');
     return this.#json;
+  }
+
+  get keyJson() {
+    return this.#parse('key');
+  }
+
+  /** @param {'key' | 'value'} part */
+  #parse(part) {
+    const { json, error } = this.decoded?.[part] ?? {};
+    try {
+      return json === undefined ? JSON.parse(this[part] instanceof Uint8Array ? '' : this[part]) : exact(json);
+    } catch {
+      throw new TailraceError('invalid-record', false, `the ${part} of record ${this.offset} in partition ${this.partition} is not ${error ? `decoded: ${error}` : 'JSON'}; "${part}" has it as it is`);
+    }
   }
 }
 
@@ -707,6 +719,7 @@ class Subscription {
     const frame = { type: 'sub', id: this.id, topic: this.#topic, from: this.#options.from ?? 'latest' };
     if (this.#options.partitions) frame.partitions = this.#options.partitions;
     for (const it of ['filter', 'mode', 'everyMs', 'presence']) if (this.#options[it]) frame[it] = this.#options[it];
+    if (this.#options.decode !== undefined && this.#link.has('schemas')) frame.decode = this.#options.decode;
     if (this.#options.group) {
       // A new member: what is not committed comes again, here or elsewhere.
       frame.group = this.#options.group;
@@ -1090,6 +1103,24 @@ function bytes(it) {
     throw unwritable(`${typeof it === 'number' ? it : `a value of type ${kind}`} has no JSON; call, await or convert it first`);
   }
   return json;
+}
+
+/** Texts and numbers of JSON. */
+const SCALARS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+
+/** As JSON.parse, but a whole number that JavaScript would round becomes a string, as the node decodes those of Avro and Protobuf. */
+function exact(json) {
+  return JSON.parse(/\d{16}/.test(json) ? json.replace(SCALARS, (it) => (/^-?\d+$/.test(it) && !Number.isSafeInteger(Number(it)) ? `"${it}"` : it)) : json);
+}
+
+/** Marks the digits of a BigInt while they are a text. It is random, so that no text of a record has it. */
+const WHOLE = `${Math.random()}${Math.random()}:`;
+
+/** JSON that the server stores in the format of a schema. A BigInt keeps all digits. */
+function jsonToEncode(it) {
+  if (typeof it !== 'bigint' && (typeof it !== 'object' || it === null || it instanceof ArrayBuffer || ArrayBuffer.isView(it))) return bytes(it);
+  const marked = JSON.stringify(it, (name, one) => (typeof one === 'bigint' ? WHOLE + one : one));
+  return marked.includes(WHOLE) ? marked.replace(SCALARS, (one) => (one.startsWith(`"${WHOLE}`) ? one.slice(WHOLE.length + 1, -1) : one)) : bytes(it);
 }
 
 function unwritable(text) {

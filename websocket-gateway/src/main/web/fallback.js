@@ -102,7 +102,7 @@ export class EventSocket {
       return this.close(failure.code);
     }
     this.#welcomed = true;
-    this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keys', 'last', 'presence'] });
+    this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keys', 'last', 'presence', 'schemas'] });
     globalThis.addEventListener?.('online', this.#retry);
     this.#wait();
   }
@@ -202,10 +202,10 @@ export class EventSocket {
 
   // ---- writing
 
-  #publish({ seq, topic, partition, key, value, headers }) {
+  #publish({ seq, topic, partition, key, value, headers, encode }) {
     if (!this.#lines.has(topic)) this.#lines.set(topic, { waiting: [], sent: [], isBusy: false });
     const line = this.#lines.get(topic);
-    line.waiting.push({ seq, record: { partition, key, value, headers } });
+    line.waiting.push({ seq, record: { partition, key, value, headers, encode } });
     if (!line.isBusy) this.#write(topic, line);
   }
 
@@ -315,7 +315,7 @@ function place(from) {
   return tokens ? { 'last-event-id': joined(tokens) } : {};
 }
 
-function address({ from, partitions = [], filter, mode, everyMs, presence }, session) {
+function address({ from, partitions = [], filter, mode, everyMs, presence, decode }, session) {
   const address = new URLSearchParams(partitions.map((it) => ['partition', it]));
   if (typeof from === 'string') address.set('from', from);
   else if (!from.token && !from.tokens) address.set('from', JSON.stringify(from));
@@ -324,6 +324,7 @@ function address({ from, partitions = [], filter, mode, everyMs, presence }, ses
     address.set('presence', JSON.stringify(presence));
     address.set('session', session);
   }
+  if (decode !== undefined) address.set('decode', decode);
   if (mode) address.set('mode', mode);
   if (everyMs) address.set('everyMs', everyMs);
   return address;

@@ -42,3 +42,7 @@ declared.tailrace.subscribe('orders', { from: { timestamp: new Date() } });
 useTopic('orders', { limits: 50 });
 // @ts-expect-error the data of a member is an object
 declared.tailrace.presence('orders', { data: 'mira' });
+
+declared.tailrace.publish('orders', { id: 1 }, { key: { id: 1 }, encode: { key: true, value: 'shop.Order' } });
+// @ts-expect-error a subject is named in the object
+declared.tailrace.publish('orders', { id: 1 }, { encode: 'shop.Order' });

@@ -102,6 +102,30 @@ final class GatewayClusterIT {
         return new JsonObject(response.body());
     }
 
+    @Test
+    void everyNodeEncodesValidatesAndDecodesByASchemaThatAnotherHasJustRegistered() throws Exception {
+        create("fresh", 1, 3);
+        String setting = "{\"set\":{\"confluent.value.schema.validation\":\"true\"}}";
+        String web = "http://localhost:";
+        assertThat(AvroOrders.send("PATCH", web + PORTS.get(1) + "/v1/admin/topics/fresh/configs", setting)
+                        .statusCode())
+                .isEqualTo(200);
+        for (int round = 0; round < 2 * NODES; round++) {
+            String field = "f" + round;
+            String schema = "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{\"name\":\"" + field
+                    + "\",\"type\":\"int\",\"default\":0}]}";
+            AvroOrders.register(PORTS.get(1 + round % NODES), "fresh-value", "AVRO", schema);
+            HttpResponse<String> written = AvroOrders.send(
+                    "POST",
+                    web + PORTS.get(1 + (round + 1) % NODES) + "/v1/topics/fresh/records",
+                    "{\"value\":{\"" + field + "\":7},\"encode\":true}");
+            assertThat(written.statusCode()).as(written.body()).isEqualTo(200);
+            assertThat(get(1 + (round + 2) % NODES, "/v1/topics/fresh/records?last=1")
+                            .encode())
+                    .contains(field + "\\\":7");
+        }
+    }
+
     private static Socket greeted(int node) {
         return greeted("ws://localhost:" + PORTS.get(node) + "/v1/socket", "a test");
     }

@@ -93,6 +93,7 @@ import io.tailrace.broker.transaction.TransactionCoordinators;
 import io.tailrace.cluster.group.share.ShareRules;
 import io.tailrace.cluster.group.streams.StreamsRules;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Vertx;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -114,14 +115,16 @@ final class BrokerApis {
             NodeApis nodes,
             Gatekeeper gatekeeper,
             Optional<AuditLog> audit,
-            NodeMetrics metrics) {
+            NodeMetrics metrics,
+            SchemaLookup schemas) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
         MetadataView view = metadata.view();
         int nodeId = config.node().id();
         TransactionCoordinators transactions = new TransactionCoordinators(nodeId, bus, view, nodes);
         ProducerIds producerIds = new ProducerIds(metadata.controller(), view, nodeId);
-        List<KafkaApi<?>> apis = new ArrayList<>(data(config, bus, transactions, producerIds, metadata, authorizer));
+        List<KafkaApi<?>> apis =
+                new ArrayList<>(data(config, bus, transactions, producerIds, metadata, authorizer, schemas));
         apis.addAll(admin(config, metadata, live, gatekeeper.mutations(), authorizer));
         apis.addAll(access(gatekeeper.hasRules(), metadata, authorizer));
         GroupCoordinators groups = new GroupCoordinators(bus, view, nodeId);
@@ -234,12 +237,13 @@ final class BrokerApis {
             TransactionCoordinators transactions,
             ProducerIds producerIds,
             NodeMetadata metadata,
-            Authorizer authorizer) {
+            Authorizer authorizer,
+            SchemaLookup schemas) {
         MetadataView view = metadata.view();
         FetchSessions sessions = new FetchSessions(
                 config.fetch().sessions(), FetchSessions.partitionsThatFit(), new SecureRandom()::nextInt);
         return List.of(
-                new ProduceApi(bus, transactions, view, authorizer),
+                new ProduceApi(bus, transactions, view, authorizer, schemas),
                 new FetchApi(
                         bus,
                         view,

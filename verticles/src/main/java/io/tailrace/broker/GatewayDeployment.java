@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
+import io.tailrace.broker.gateway.ValidatedLogs;
 import io.tailrace.broker.metrics.Scrape;
 import io.tailrace.broker.net.DescriptorReserve;
 import io.tailrace.broker.net.KafkaWebSockets;
@@ -87,7 +89,7 @@ final class GatewayDeployment {
                 http.developmentTopic(),
                 door.tls());
         GatewayPorts ports = new GatewayPorts(
-                peers.logs(),
+                new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry())),
                 metadata,
                 door.access(),
                 peers.apis(),

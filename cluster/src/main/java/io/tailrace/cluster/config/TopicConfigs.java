@@ -121,7 +121,7 @@ public final class TopicConfigs {
     }
 
     private static ConfigSchema schema() {
-        return ConfigSchema.builder(TopicSettings.definition())
+        return ConfigSchema.builder(SchemaSettings.addTo(TopicSettings.definition()))
                 .define(
                         LEADER_THROTTLED_REPLICAS_CONFIG,
                         LIST,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.append;
 
+import io.tailrace.log.append.RecordInspector.Field;
 import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.protocol.record.SnappyBlocks;
@@ -10,6 +11,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a batch as consumers will, and so finds out whether they can: the compression, the length of each record and of all in it, and their number. A batch
@@ -65,6 +67,7 @@ public final class RecordReader {
     private long before;
 
     private long mostBytes;
+    private @Nullable RecordInspector inspector;
 
     /**
      * Reads the first batch of {@code bytes}, which must be there as a whole.
@@ -72,6 +75,15 @@ public final class RecordReader {
      * @param mostBytes after how many decompressed bytes to give up
      */
     public Outcome read(ByteBuffer bytes, long mostBytes) {
+        return read(bytes, mostBytes, null);
+    }
+
+    /** The same, and shows each record to an inspector. */
+    public Outcome read(ByteBuffer bytes, long mostBytes, @Nullable RecordInspector inspector) {
+        this.inspector = inspector;
+        if (inspector != null) {
+            inspector.begin();
+        }
         batch.over(bytes).next();
         this.mostBytes = mostBytes;
         at = 0;
@@ -88,6 +100,7 @@ public final class RecordReader {
         } finally {
             in = InputStream.nullInputStream();
             batch.clear();
+            this.inspector = null;
         }
     }
 
@@ -117,8 +130,8 @@ public final class RecordReader {
             skip(1); // attributes
             long timestamp = batch.baseTimestamp() + varlong(MAX_VARLONG_BITS);
             consecutive &= varint() == i;
-            allHaveKeys &= field("key");
-            field("value");
+            allHaveKeys &= field(Field.KEY);
+            field(Field.VALUE);
             headers();
             if (position() - start != size) {
                 throw new MalformedRecordException(
@@ -129,6 +142,9 @@ public final class RecordReader {
                 maxTimestamp = Math.max(maxTimestamp, timestamp);
             }
             largest = Math.max(largest, size);
+            if (inspector != null) {
+                inspector.endOfRecord(i);
+            }
         }
         if (!isAtEnd()) {
             throw new MalformedRecordException("there is more behind its " + count + " records");
@@ -142,21 +158,40 @@ public final class RecordReader {
             throw new MalformedRecordException("a record has " + count + " headers");
         }
         for (int i = 0; i < count; i++) {
-            if (!field("header key")) {
+            if (!field(Field.HEADER_NAME)) {
                 throw new MalformedRecordException("a header has no key");
             }
-            field("header value");
+            field(Field.HEADER_VALUE);
         }
     }
 
     /** Passes over a length and that many bytes; false if it is null. */
-    private boolean field(String name) throws IOException {
+    private boolean field(Field field) throws IOException {
         int length = varint();
         if (length < -1) {
-            throw new MalformedRecordException("a " + name + " has a length of " + length);
+            throw new MalformedRecordException("a " + field.title() + " has a length of " + length);
+        }
+        if (inspector != null) {
+            gather(Math.min(length, RecordInspector.VISIBLE_BYTES));
+            inspector.field(field, page, at, length);
         }
         skip(Math.max(0, length));
         return length >= 0;
+    }
+
+    /** Makes the page hold the next bytes, in one piece. */
+    private void gather(int count) throws IOException {
+        if (end - at < count) {
+            System.arraycopy(page, at, page, 0, end - at);
+            before += at;
+            end -= at;
+            at = 0;
+            checkLength();
+            end += in.readNBytes(page, end, PAGE_BYTES - end);
+            if (end < count) {
+                throw new EOFException("it ends within a record");
+            }
+        }
     }
 
     private int varint() throws IOException {

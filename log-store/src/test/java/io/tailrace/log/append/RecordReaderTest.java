@@ -7,6 +7,9 @@ import io.tailrace.log.Batches;
 import io.tailrace.log.append.RecordReader.Outcome;
 import io.tailrace.protocol.record.BatchLayout;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
@@ -57,6 +60,52 @@ class RecordReaderTest {
                     .extracting(it -> ((Outcome.Readable) it).facts().allHaveKeys())
                     .isEqualTo(allHaveKeys);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void showsAnInspectorTheBeginningOfEachFieldAlsoAcrossPages(CompressionType codec) {
+        Random random = new Random(12);
+        SimpleRecord[] records = new SimpleRecord[3_000];
+        List<String> expected = new ArrayList<>();
+        for (int i = 0; i < records.length; i++) {
+            byte[] key = i % 9 == 0 ? null : bytes(random, 30);
+            byte[] value = bytes(random, i % 100 == 0 ? 20_000 : 40);
+            byte[] header = bytes(random, 30);
+            records[i] = new SimpleRecord(1_000, key, value, new Header[] {new RecordHeader("h", header)});
+            for (byte[] field : new byte[][] {key, value, {'h'}, header}) {
+                expected.add(field == null ? "null" : beginning(field, 0, field.length));
+            }
+            expected.add("end " + i);
+        }
+        List<String> seen = new ArrayList<>(List.of("of an earlier read"));
+        RecordInspector inspector = new RecordInspector() {
+            @Override
+            public void begin() {
+                seen.clear();
+            }
+
+            @Override
+            public void field(Field field, byte[] page, int at, int length) {
+                seen.add(length < 0 ? "null" : beginning(page, at, length));
+            }
+
+            @Override
+            public void endOfRecord(int index) {
+                seen.add("end " + index);
+            }
+        };
+        ByteBuffer batch = MemoryRecords.withRecords(Compression.of(codec).build(), records)
+                .buffer();
+
+        assertThat(reader.read(batch, ALL, inspector))
+                .isInstanceOf(Outcome.Readable.class)
+                .isEqualTo(reader.read(batch, ALL));
+        assertThat(seen).isEqualTo(expected);
+    }
+
+    private static String beginning(byte[] bytes, int at, int length) {
+        return length + " " + HexFormat.of().formatHex(bytes, at, at + Math.min(length, RecordInspector.VISIBLE_BYTES));
     }
 
     @ParameterizedTest

@@ -131,6 +131,11 @@ public record Visitor(
         return has(AclOperation.DESCRIBE, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
+    /** Whether the visitor may change the rules of access, and so could read everything. */
+    public boolean administers() {
+        return has(AclOperation.ALTER, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
+    }
+
     private boolean has(AclOperation operation, ResourceType type, String name) {
         return token.map(it -> it.covers(operation, type, name)).orElse(true)
                 && access.allows(principal, host, operation, type, name);

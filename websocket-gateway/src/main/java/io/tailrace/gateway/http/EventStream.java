@@ -6,7 +6,6 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
-import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.From;
 import io.tailrace.gateway.session.GapReason;
 import io.tailrace.gateway.session.Pace;
@@ -15,7 +14,6 @@ import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ResumeToken;
 import io.tailrace.gateway.stream.Outlet;
 import io.tailrace.gateway.stream.SubscriptionHost;
-import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
@@ -77,12 +75,12 @@ final class EventStream implements Outlet, Pulsed {
             Visitor visitor,
             Shared shared,
             TopicImage topic,
-            Filter filter,
+            View view,
             Pace pace,
             Optional<Member> member) {
         this.member = member;
         this.topic = topic;
-        this.view = new View(Encoding.EVENTS, filter);
+        this.view = view;
         this.response = response;
         this.visitor = visitor;
         this.shared = shared;

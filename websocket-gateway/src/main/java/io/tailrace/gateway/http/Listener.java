@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.KafkaSockets;
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.admin.AdminRoutes;
+import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
@@ -97,6 +98,7 @@ public final class Listener {
                 served.sessions(),
                 new Reception(rules.access()),
                 Presence.of(vertx, rules.nodeId(), metadata),
+                new RegistryLag(served.registry()),
                 rules.compresses() ? new Inflate() : null);
         HttpSite.Rules whom = new HttpSite.Rules(
                 rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());

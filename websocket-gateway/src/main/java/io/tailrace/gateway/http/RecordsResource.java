@@ -3,6 +3,9 @@ package io.tailrace.gateway.http;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.RecordEncoder;
+import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.session.ErrorCode;
@@ -13,7 +16,9 @@ import io.tailrace.gateway.session.Pace;
 import io.tailrace.gateway.session.StartPoint;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.ClientFrames;
+import io.tailrace.gateway.wire.Encoding;
 import io.tailrace.gateway.wire.SearchWish;
+import io.tailrace.gateway.wire.View;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerResponse;
@@ -54,6 +59,7 @@ final class RecordsResource {
             "session",
             "limit",
             "preview",
+            "decode",
             TOKEN);
 
     private final Shared shared;
@@ -128,7 +134,9 @@ final class RecordsResource {
             Answers.error(response, ErrorCode.LIMIT, SocketPresence.FULL);
             return;
         }
-        new EventStream(response, visitor, shared, topic, filter, pace(parameters), member)
+        View view = new View(Encoding.EVENTS, filter)
+                .decodedBy(decodes(parameters) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null);
+        new EventStream(response, visitor, shared, topic, view, pace(parameters), member)
                 .start(from, partitions, asked.isEmpty());
     }
 
@@ -143,6 +151,7 @@ final class RecordsResource {
         }
         ClientFrames.filter(parameters.get("filter")); // says what is wrong with it
         JsonObject wish = new JsonObject()
+                .put("decode", decodes(parameters))
                 .put("order", fromStart ? "oldest" : "newest")
                 .put("limit", number("limit", parameters.get(parameters.contains("last") ? "last" : "limit")));
         if (parameters.contains("filter")) {
@@ -164,6 +173,14 @@ final class RecordsResource {
             }
         }
         return parameters;
+    }
+
+    private static boolean decodes(MultiMap parameters) {
+        String decode = parameters.get("decode");
+        if (decode != null && !decode.equals("true") && !decode.equals("false")) {
+            throw BadFrameException.of("decode must be true or false");
+        }
+        return !"false".equals(decode);
     }
 
     private static Pace pace(MultiMap parameters) {
@@ -227,16 +244,42 @@ final class RecordsResource {
 
     /** All of them, or none if the client may not write one. */
     private void write(RoutingContext ctx, String name, List<NewRecord> records) {
+        if (mayWrite(ctx, name, records)) {
+            shared.topics()
+                    .findOrCreate(name, HttpSite.visitor(ctx), shared.loop().apis())
+                    .onSuccess(found -> encodeAndWrite(ctx, name, found, records));
+        }
+    }
+
+    /** Responds with the reason if not. */
+    private static boolean mayWrite(RoutingContext ctx, String name, List<NewRecord> records) {
         for (NewRecord record : records) {
             String refusal = HttpSite.visitor(ctx).refusalToWrite(record.key(), name);
             if (refusal != null) {
                 Answers.refuse(ctx, refusal);
-                return;
+                return false;
             }
         }
-        shared.topics()
-                .findOrCreate(name, HttpSite.visitor(ctx), shared.loop().apis())
-                .onSuccess(found -> write(ctx.response(), name, found, records));
+        return true;
+    }
+
+    private void encodeAndWrite(RoutingContext ctx, String name, TopicFinder.Found found, List<NewRecord> records) {
+        TopicImage topic = found.topic();
+        if (topic == null || records.stream().allMatch(record -> record.encode() == null)) {
+            write(ctx.response(), name, found, records);
+            return;
+        }
+        new RecordEncoder(TopicSchemas.of(shared.registry(), topic, HttpSite.visitor(ctx)))
+                .encode(records)
+                .onSuccess(encoded -> {
+                    if (mayWrite(ctx, name, encoded)) { // a token names keys as they are stored
+                        write(ctx.response(), name, found, encoded);
+                    }
+                })
+                .onFailure(failure -> {
+                    EncodingException why = EncodingException.of(failure);
+                    Answers.error(ctx.response(), why.code(), why.text());
+                });
     }
 
     private void write(HttpServerResponse response, String name, TopicFinder.Found found, List<NewRecord> records) {

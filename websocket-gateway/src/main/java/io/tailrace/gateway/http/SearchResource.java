@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.Range;
@@ -81,16 +82,16 @@ record SearchResource(Shared shared) {
                 ctx,
                 LogSearch.HEAP_BYTES,
                 LargeAnswer.JSON,
-                () -> search(topic, partitions, wish.with(filter), visitor.keys() == null));
+                () -> search(topic, partitions, wish.with(filter), visitor));
     }
 
-    private Future<Buffer> search(TopicImage topic, List<Integer> partitions, SearchWish wish, boolean counts) {
+    private Future<Buffer> search(TopicImage topic, List<Integer> partitions, SearchWish wish, Visitor visitor) {
         LogSearch search = shared.loop().search();
         return wish.rest()
                 .map(rest -> Future.succeededFuture(new LogSearch.Extent(rest, Set.of())))
                 .orElseGet(() -> search.all(topic, partitions))
-                .compose(open -> run(topic, wish, open, LogSearch.MOMENT_NS)
-                        .map(answer -> json(answer, answer.matches(), open.unread(), counts)));
+                .compose(open -> run(topic, wish, visitor, open, LogSearch.MOMENT_NS)
+                        .map(answer -> json(answer, answer.matches(), open.unread(), visitor.keys() == null)));
     }
 
     /**
@@ -113,7 +114,7 @@ record SearchResource(Shared shared) {
                 .compose(open -> start instanceof StartPoint.Earliest || start instanceof StartPoint.Latest
                         ? Future.succeededFuture(open)
                         : since(topic, open, start))
-                .compose(open -> run(topic, wish, open, LIST_NS)
+                .compose(open -> run(topic, wish, visitor, open, LIST_NS)
                         .map(answer -> json(
                                 answer,
                                 wish.newestFirst() ? answer.matches().reversed() : answer.matches(),
@@ -144,8 +145,10 @@ record SearchResource(Shared shared) {
                         unread));
     }
 
-    private Future<LogSearch.Answer> run(TopicImage topic, SearchWish wish, LogSearch.Extent open, long momentNs) {
-        SearchScan scan = new SearchScan(wish.filter(), wish.text(), wish.preview(), wish.binary());
+    private Future<LogSearch.Answer> run(
+            TopicImage topic, SearchWish wish, Visitor visitor, LogSearch.Extent open, long momentNs) {
+        TopicSchemas schemas = wish.decode() ? TopicSchemas.of(shared.registry(), topic, visitor) : null;
+        SearchScan scan = new SearchScan(wish.filter(), wish.text(), wish.preview(), wish.binary(), schemas);
         SearchPlan plan =
                 new SearchPlan(wish.newestFirst(), open.ranges(), wish.limit(), preferred(topic, wish.filter()));
         return shared.loop().search().run(topic, plan, scan, wish.limit(), momentNs);

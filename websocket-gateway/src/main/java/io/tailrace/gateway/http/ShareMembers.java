@@ -3,6 +3,7 @@ package io.tailrace.gateway.http;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
@@ -51,8 +52,12 @@ final class ShareMembers {
             refuse(frame.id());
             return;
         }
-        ShareSubscription.Wish wish =
-                new ShareSubscription.Wish(visitor, frame.group(), frame.topic(), () -> topic(frame.topic(), visitor));
+        ShareSubscription.Wish wish = new ShareSubscription.Wish(
+                visitor,
+                frame.group(),
+                frame.topic(),
+                () -> topic(frame.topic(), visitor),
+                TopicSchemas.shared(shared.registry(), found.topic(), visitor));
         ShareSubscription member = new ShareSubscription(
                 shared.loop().vertx(),
                 shared.loop().apis(),

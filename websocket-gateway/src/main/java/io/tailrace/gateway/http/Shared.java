@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
+import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.presence.Presence;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.PublishSessions;
@@ -25,4 +26,5 @@ record Shared(
         PublishSessions sessions,
         Reception reception,
         Presence presence,
+        RegistryLag registry,
         @Nullable Inflate inflate) {}

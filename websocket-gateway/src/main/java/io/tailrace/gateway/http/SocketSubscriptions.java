@@ -3,6 +3,7 @@ package io.tailrace.gateway.http;
 
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
@@ -119,7 +120,9 @@ final class SocketSubscriptions {
         String member = frame.presence()
                 .map(data -> appear(id, topic, filter, data, visitor))
                 .orElse("");
-        View view = batches ? View.STORED : writer.view(filter);
+        TopicSchemas schemas =
+                frame.decode().orElse(!binary) ? TopicSchemas.shared(shared.registry(), topic, visitor) : null;
+        View view = batches ? View.STORED : writer.view(filter).decodedBy(schemas);
         WebSocketOutlet outlet = new WebSocketOutlet(writer, id, topic.id(), view, member, () -> close(id));
         SubscriptionHost host = new SubscriptionHost(
                 shared.loop(), topic, view, frame.pace(), new Credit(frame.records(), frame.bytes()), outlet);

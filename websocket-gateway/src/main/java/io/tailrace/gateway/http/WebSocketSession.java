@@ -5,6 +5,9 @@ import io.netty.buffer.ByteBuf;
 import io.tailrace.cluster.access.GroupedPrincipal;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.decoding.RecordEncoder;
+import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
@@ -399,6 +402,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             publish(new PublishEvent.Refused(seq, found.error(), found.text(frame.topic())));
         } else if (otherKey != null) {
             publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, otherKey));
+        } else if (record.encode() != null) {
+            Future<List<NewRecord>> encoded =
+                    new RecordEncoder(TopicSchemas.of(shared.registry(), topic, visitor)).encode(List.of(record));
+            holdUntil(encoded, () -> publish(frame, found, encoded));
         } else if (Topic.isInternal(topic.name())) {
             publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, "an internal topic"));
         } else if (record.partition() >= topic.partitions().size()) {
@@ -411,6 +418,22 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                     seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));
         } else {
             publish(topic, seq, record);
+        }
+    }
+
+    private void publish(ClientFrame.Publish frame, TopicFinder.Found found, Future<List<NewRecord>> encoded) {
+        if (encoded.succeeded()) {
+            publish(
+                    new ClientFrame.Publish(
+                            frame.seq(), frame.topic(), encoded.result().getFirst()),
+                    found);
+            return;
+        }
+        EncodingException why = EncodingException.of(encoded.cause());
+        if (publishing != null && why.code().retriable()) {
+            drain(1_000); // another node may have written the record: a refusal would shift the session's numbers
+        } else {
+            publish(new PublishEvent.Refused(frame.seq(), why.code(), why.text()));
         }
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
@@ -31,8 +32,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -125,9 +128,10 @@ public final class LogReads {
     private Future<Map<Reader, ReadOutcome<Buffer>>> decodeTogether(
             PartitionKey partition, Backlog.Group group, Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
-        return workers.executeBlocking(
+        Supplier<ByteBuffer> copy = copyOnce(result.records());
+        return RegistryLag.retrying(() -> workers.executeBlocking(
                         () -> {
-                            ByteBuffer batches = copyAndRelease(result.records());
+                            ByteBuffer batches = copy.get();
                             return group.latestPerKey()
                                     ? conflate(partition, group.first(), aborted, batches)
                                     : BacklogDecoder.decode(
@@ -137,7 +141,7 @@ public final class LogReads {
                                             aborted,
                                             batches);
                         },
-                        false)
+                        false))
                 .map(pass -> outcomes(group, pass, result.lastStableOffset()));
     }
 
@@ -174,12 +178,27 @@ public final class LogReads {
         return logs.ask(partition, read).map(reply -> reply.results().get(0));
     }
 
-    /** Decodes for all that are interested, and releases the result's records, whatever happens. Blocks: for a worker. */
-    static SharedDecoder.Pass decodeForAll(
+    /** Returns work for a worker, which decodes for all that are interested and releases the result's records. It can be repeated. */
+    static Supplier<SharedDecoder.Pass> decodingForAll(
             PartitionKey partition, Position position, Credit.Grant chunk, Interests interests, Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
-        ByteBuffer batches = copyAndRelease(result.records());
-        return new SharedDecoder(partition, interests, position, chunk, aborted).decode(batches);
+        Supplier<ByteBuffer> copy = copyOnce(result.records());
+        return () -> new SharedDecoder(partition, interests, position, chunk, aborted).decode(copy.get());
+    }
+
+    /** The first call copies and releases the records, and blocks. Later calls return the same bytes. */
+    static Supplier<ByteBuffer> copyOnce(LogRead.Records records) {
+        return new Supplier<>() {
+            private @Nullable ByteBuffer copy;
+
+            @Override
+            public ByteBuffer get() {
+                if (copy == null) {
+                    copy = copyAndRelease(records);
+                }
+                return copy.duplicate();
+            }
+        };
     }
 
     static ByteBuffer copyAndRelease(LogRead.Records records) {
@@ -199,7 +218,7 @@ public final class LogReads {
     }
 
     /** What a result without records means; null if it has some. */
-    @org.jspecify.annotations.Nullable
+    @Nullable
     ReadOutcome<Buffer> withoutRecords(PartitionKey partition, Read.Result result) {
         if (result.error() == Errors.OFFSET_OUT_OF_RANGE) {
             return new ReadOutcome.OutOfRange<>(result.logStartOffset(), result.highWatermark());

@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.search.SearchPlan;
@@ -16,12 +17,14 @@ import io.tailrace.gateway.wire.SearchScan;
 import io.tailrace.gateway.wire.SearchScan.Seen;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -299,12 +302,10 @@ public final class LogSearch {
                 bytes += result.records().sizeBytes();
                 List<Read.AbortedTransaction> aborted = result.aborted() == null ? List.of() : result.aborted();
                 long room = bounds.answerBytes() - held - sizeOf(matches);
-                return workers.executeBlocking(
-                                () -> scan.run(
-                                        new SearchScan.Part(partition, at, piece.until(), room),
-                                        aborted,
-                                        LogReads.copyAndRelease(result.records())),
-                                false)
+                SearchScan.Part part = new SearchScan.Part(partition, at, piece.until(), room);
+                Supplier<ByteBuffer> copy = LogReads.copyOnce(result.records());
+                return RegistryLag.retrying(
+                                () -> workers.executeBlocking(() -> scan.run(part, aborted, copy.get()), false))
                         .map(this::take);
             }
 

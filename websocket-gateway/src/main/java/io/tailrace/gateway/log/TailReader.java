@@ -5,6 +5,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.bus.ReleaseRead;
+import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.SubscriptionMachine;
@@ -14,6 +15,7 @@ import io.tailrace.gateway.wire.View;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -198,9 +200,9 @@ final class TailReader {
         boolean bad = result.error() != Errors.NONE || result.diverging() != null;
         Position at = bad || result.records().isEmpty() ? null : begin();
         if (at != null) {
-            home.unpack(
-                            () -> LogReads.decodeForAll(partition, at, CHUNK, interests, result),
-                            result.records().sizeBytes())
+            Supplier<Pass> work = LogReads.decodingForAll(partition, at, CHUNK, interests, result);
+            int sizeBytes = result.records().sizeBytes();
+            RegistryLag.retrying(() -> home.unpack(work, sizeBytes))
                     .onSuccess(pass -> unpacked(at, pass))
                     .onFailure(this::failed);
             return;

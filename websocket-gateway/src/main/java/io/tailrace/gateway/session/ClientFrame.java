@@ -42,6 +42,7 @@ public sealed interface ClientFrame {
      * @param records first credit
      * @param bytes first credit
      * @param presence JSON object that others see beside this subscriber; empty for one that is not seen
+     * @param decode whether records that name a schema also come as JSON; if empty, they do in the JSON sub-protocol
      */
     record Subscribe(
             long id,
@@ -54,8 +55,25 @@ public sealed interface ClientFrame {
             Format format,
             long records,
             long bytes,
-            Optional<String> presence)
+            Optional<String> presence,
+            Optional<Boolean> decode)
             implements ClientFrame {
+
+        /** One that leaves decoding to the sub-protocol. */
+        public Subscribe(
+                long id,
+                String topic,
+                List<Integer> partitions,
+                Optional<String> group,
+                From from,
+                Filter filter,
+                Pace pace,
+                Format format,
+                long records,
+                long bytes,
+                Optional<String> presence) {
+            this(id, topic, partitions, group, from, filter, pace, format, records, bytes, presence, Optional.empty());
+        }
 
         /** One that is not seen. */
         public Subscribe(

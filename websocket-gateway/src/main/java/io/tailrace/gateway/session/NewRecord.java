@@ -9,11 +9,25 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partition or -1 to have one chosen: by the key, or any if there is none
  * @param value null for a tombstone
+ * @param encode null if key and value are stored as they are
  */
 @SuppressWarnings("ArrayRecordComponent") // bytes on their way from a frame to a batch; nobody compares them
-public record NewRecord(int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
+public record NewRecord(
+        int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, @Nullable Encode encode) {
 
     public static final int ANY_PARTITION = -1;
+
+    /** A record that is stored as it is. */
+    public NewRecord(int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
+        this(partition, key, value, headers, null);
+    }
+
+    /**
+     * The subjects by which JSON is encoded: empty for the one that is named after the topic, null for a part that stays as it is.
+     *
+     * @param message the value's Protobuf message; null for the first one
+     */
+    public record Encode(@Nullable String keySubject, @Nullable String valueSubject, @Nullable String message) {}
 
     /** One header. */
     @SuppressWarnings("ArrayRecordComponent")

@@ -27,7 +27,7 @@ public sealed interface ServerFrame {
             List<String> features)
             implements ServerFrame {
 
-        public static final List<String> FEATURES = List.of("keys", "last", "presence");
+        public static final List<String> FEATURES = List.of("keys", "last", "presence", "schemas");
 
         /** With all features. */
         public Welcome(

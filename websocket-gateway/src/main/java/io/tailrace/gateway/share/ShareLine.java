@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.share;
 
+import io.tailrace.gateway.decoding.RegistryLag;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ShareAnswer;
 import io.tailrace.gateway.wire.SharedRecords;
@@ -24,6 +26,7 @@ import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one node hands out to a {@link ShareSubscription}, and what the client says of it. Each fetch opens a session anew, which leaves the locks as they
@@ -105,7 +108,8 @@ final class ShareLine {
         member.apis()
                 .askNode(node, member.wish().visitor(), VERSION, request)
                 .map(ShareFetchResponseData.class::cast)
-                .compose(answer -> member.vertx().executeBlocking(() -> unpack(answer)))
+                .compose(answer -> RegistryLag.retrying(() -> member.vertx()
+                        .executeBlocking(() -> unpack(answer, member.wish().schemas()))))
                 .onComplete(done -> {
                     isFetching = false;
                     Unpacked got = done.succeeded() ? done.result() : Unpacked.FAILED;
@@ -142,7 +146,7 @@ final class ShareLine {
         }
     }
 
-    private static Unpacked unpack(ShareFetchResponseData answer) {
+    private static Unpacked unpack(ShareFetchResponseData answer, @Nullable TopicSchemas schemas) {
         Errors error = Errors.forCode(answer.errorCode());
         List<SharedRecords> parts = new ArrayList<>();
         for (var topic : answer.responses()) {
@@ -150,7 +154,7 @@ final class ShareLine {
                 if (data.errorCode() != Errors.NONE.code()) {
                     error = Errors.forCode(data.errorCode());
                 } else if (data.records() instanceof MemoryRecords records && records.sizeInBytes() > 0) {
-                    parts.add(SharedRecords.of(data.partitionIndex(), records, data.acquiredRecords()));
+                    parts.add(SharedRecords.of(data.partitionIndex(), records, data.acquiredRecords(), schemas));
                 }
             }
         }

@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.admin.KafkaApis;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.ShareAnswer;
@@ -24,6 +25,7 @@ import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member of a share group that reads one topic for one client. It locks records when it sends them, up to the client's credit.
@@ -56,7 +58,18 @@ public final class ShareSubscription {
      *
      * @param topic as it is now; empty when it is gone
      */
-    public record Wish(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {}
+    public record Wish(
+            Visitor visitor,
+            String group,
+            String topicName,
+            Supplier<Optional<TopicImage>> topic,
+            @Nullable TopicSchemas schemas) {
+
+        /** For records that are not decoded. */
+        public Wish(Visitor visitor, String group, String topicName, Supplier<Optional<TopicImage>> topic) {
+            this(visitor, group, topicName, topic, null);
+        }
+    }
 
     private final Vertx vertx;
     private final KafkaApis apis;

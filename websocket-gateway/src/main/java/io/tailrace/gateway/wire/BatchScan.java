@@ -31,6 +31,7 @@ final class BatchScan {
     private static final int MOST_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
 
     private final BufferSupplier buffers = BufferSupplier.create();
+    private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
     private final Committed committed;
     private Position position;
 
@@ -77,7 +78,7 @@ final class BatchScan {
             while (records.hasNext()) {
                 Record record = records.next();
                 if (record.offset() >= position.offset()) {
-                    if (!visitor.visit(record)) {
+                    if (!visitor.visit(frames.wrap(record))) {
                         return false;
                     }
                     position = new Position(record.offset() + 1, epoch);

@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.decoding.Decoded;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /** A record in the form of {@link BinaryFrames}: its length goes before it, so that a reader can pass over what was added later. */
 final class BinaryRecord {
 
     private BinaryRecord() {}
 
-    static void write(FrameBytes out, Record record) {
+    static void write(FrameBytes out, Record record, @Nullable Decoded decoded) {
+        byte[] json = decoded == null
+                ? null
+                : DecodedField.write(new FrameBytes(256), decoded, Integer.MAX_VALUE)
+                        .take()
+                        .getBytes();
         Header[] headers = record.headers();
         byte[][] names = new byte[headers.length][];
         long timestamp = record.timestamp() << 1 ^ record.timestamp() >> 63;
@@ -19,7 +26,8 @@ final class BinaryRecord {
                 + FrameBytes.varintSize(timestamp)
                 + FrameBytes.blobSize(record.keySize())
                 + FrameBytes.blobSize(record.valueSize())
-                + FrameBytes.varintSize(headers.length);
+                + FrameBytes.varintSize(headers.length)
+                + (json == null ? 0 : FrameBytes.varintSize(json.length) + json.length);
         for (int i = 0; i < headers.length; i++) {
             names[i] = headers[i].key().getBytes(StandardCharsets.UTF_8);
             byte[] value = headers[i].value();
@@ -36,6 +44,9 @@ final class BinaryRecord {
         for (int i = 0; i < headers.length; i++) {
             byte[] value = headers[i].value();
             out.blobText(names[i]).blob(value == null ? null : ByteBuffer.wrap(value));
+        }
+        if (json != null) {
+            out.blobText(json);
         }
     }
 }

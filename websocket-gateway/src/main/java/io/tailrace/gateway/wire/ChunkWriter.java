@@ -2,12 +2,15 @@
 package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
 import io.vertx.core.buffer.Buffer;
+import java.util.Objects;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /** Chunks of one partition in one form, written one after the other. One thread at a time. */
 final class ChunkWriter {
@@ -20,6 +23,7 @@ final class ChunkWriter {
 
     private final PartitionKey partition;
     private final Encoding encoding;
+    private final @Nullable TopicSchemas schemas;
     private final boolean packed;
 
     /** Made with the first record of a chunk: most chunks are of one, and then it is of the right size. */
@@ -34,6 +38,7 @@ final class ChunkWriter {
     ChunkWriter(PartitionKey partition, View view, Position from) {
         this.partition = partition;
         this.encoding = view.encoding();
+        this.schemas = view.schemas();
         this.packed = view.isPacked();
         this.from = from;
     }
@@ -46,12 +51,16 @@ final class ChunkWriter {
     /** @param size of its {@link #payload} */
     void add(Record record, long size) {
         begin(size);
-        encoding.record(out, partition.partition(), record);
+        encoding.record(out, partition.partition(), record, FramedRecord.decoded(record, schemas));
         count(record, size);
     }
 
     /** As {@link #add}, where another writer of the same encoding has just encoded the same record. */
     void copy(ChunkWriter other, Record record, long size) {
+        if (record instanceof FramedRecord && !Objects.equals(schemas, other.schemas)) {
+            add(record, size);
+            return;
+        }
         begin(size);
         out.append(other.out, other.lastAt);
         count(record, size);

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads frames of {@code tailrace.v1.json}; throws {@link BadFrameException} on anything else. */
 public final class ClientFrames {
 
-    private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers");
+    private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode");
 
     /** Drawn at random by clients; nobody else is to guess it. */
     private static final Pattern SESSION = Pattern.compile("[A-Za-z0-9_-]{16,64}");
@@ -85,6 +85,7 @@ public final class ClientFrames {
                         "everyMs",
                         "format",
                         "credit",
+                        "decode",
                         "presence")));
             case "watch" -> {
                 fields.only(Set.of("type", "id", "topic", "key"));
@@ -96,7 +97,7 @@ public final class ClientFrames {
             case "unsub" -> new ClientFrame.Unsubscribe(fields.number("id"));
             case "pub" ->
                 publish((ExactJson.concerns(fields.object()) ? JsonFields.exact(text) : fields)
-                        .only(Set.of("type", "seq", "topic", "partition", "key", "value", "headers")));
+                        .only(Set.of("type", "seq", "topic", "partition", "key", "value", "headers", "encode")));
             case "commit" -> commit(fields);
             case "release" -> new ClientFrame.Release(fields.number("id"), partitions(fields));
             case "ping" -> new ClientFrame.Ping();
@@ -205,7 +206,8 @@ public final class ClientFrames {
                 format(fields),
                 records,
                 bytes,
-                fields.has("presence") ? Optional.of(presence(fields.object("presence"))) : Optional.empty());
+                fields.has("presence") ? Optional.of(presence(fields.object("presence"))) : Optional.empty(),
+                fields.has("decode") ? Optional.of(fields.truth("decode")) : Optional.empty());
     }
 
     /** What others see beside a subscriber, as JSON text. */

@@ -3,6 +3,7 @@ package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Position;
@@ -51,7 +52,7 @@ public final class ConflatingDecoder {
         if (scan.position().offset() == start.offset()) {
             return List.of();
         }
-        latest.values().forEach(kept -> writer.add(kept.record, kept.size));
+        latest.values().forEach(kept -> writer.add(kept.record, ChunkWriter.payload(kept.record)));
         return List.of(writer.take(scan.position()));
     }
 
@@ -61,7 +62,8 @@ public final class ConflatingDecoder {
         }
         ByteBuffer key = record.hasKey() ? record.key() : NO_KEY;
         Kept before = latest.get(key);
-        long size = ChunkWriter.payload(record);
+        Decoded decoded = view.decoded(record);
+        long size = ChunkWriter.payload(record) + (decoded == null ? 0 : decoded.bytes(Integer.MAX_VALUE));
         long after = bytes + size - (before == null ? 0 : before.size);
         int others = latest.size() - (before == null ? 0 : 1);
         if (others > 0 && (others >= grant.records() || after > grant.bytes())) {

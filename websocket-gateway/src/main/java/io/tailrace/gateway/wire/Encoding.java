@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.decoding.Decoded;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ResumeToken;
 import io.vertx.core.buffer.Buffer;
@@ -12,6 +13,7 @@ import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /** How records are written; the same bytes go to every subscriber that wants this form. */
 public enum Encoding {
@@ -29,9 +31,9 @@ public enum Encoding {
         }
 
         @Override
-        void record(FrameBytes out, int partition, Record record) {
+        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             out.raw("{");
-            fields(out, record);
+            fields(out, record, decoded, Integer.MAX_VALUE);
             out.raw("}");
         }
 
@@ -57,8 +59,8 @@ public enum Encoding {
         }
 
         @Override
-        void record(FrameBytes out, int partition, Record record) {
-            BinaryRecord.write(out, record);
+        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
+            BinaryRecord.write(out, record, decoded);
         }
 
         @Override
@@ -75,9 +77,9 @@ public enum Encoding {
     /** Server-sent events, one for each record. */
     EVENTS {
         @Override
-        void record(FrameBytes out, int partition, Record record) {
+        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             out.raw("data: ");
-            whole(out, partition, record);
+            whole(out, partition, record, decoded);
             out.raw("\n\n");
         }
 
@@ -90,7 +92,7 @@ public enum Encoding {
     /** As they are stored, in whole batches that nobody opens here; see {@link StoredBatches}, which writes them. */
     STORED {
         @Override
-        void record(FrameBytes out, int partition, Record record) {
+        void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
             throw new IllegalStateException("a batch is sent as it is stored");
         }
 
@@ -107,23 +109,24 @@ public enum Encoding {
     void separate(FrameBytes out) {}
 
     /** One record; the same bytes wherever in a chunk it stands. */
-    abstract void record(FrameBytes out, int partition, Record record);
+    abstract void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded);
 
     abstract Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes);
 
     /** A record alone, as JSON. @param preview longer keys and values come as so many of their first bytes, with their full size in {@code truncated} */
-    static Buffer object(int partition, Record record, int preview) {
-        FrameBytes out = new FrameBytes((int) Math.min(Integer.MAX_VALUE / 2, objectBytes(record, preview)));
+    static Buffer object(int partition, Record record, @Nullable Decoded decoded, int preview) {
+        FrameBytes out = new FrameBytes((int) Math.min(Integer.MAX_VALUE / 2, objectBytes(record, decoded, preview)));
         out.raw("{\"partition\":").number(partition).raw(",");
-        fields(out, record, preview);
+        fields(out, record, decoded, preview);
         truncated(out, record, preview);
         out.raw("}");
         return out.take();
     }
 
     /** About how long {@link #object} is. */
-    static long objectBytes(Record record, int preview) {
+    static long objectBytes(Record record, @Nullable Decoded decoded, int preview) {
         long size = 256L
+                + (decoded == null ? 0 : decoded.bytes(preview))
                 + Math.min(preview, Math.max(0, record.keySize()))
                 + Math.min(preview, Math.max(0, record.valueSize()));
         for (Header header : record.headers()) {
@@ -154,17 +157,13 @@ public enum Encoding {
         return header.value() == null ? 0 : header.value().length;
     }
 
-    private static void whole(FrameBytes out, int partition, Record record) {
+    private static void whole(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
         out.raw("{\"partition\":").number(partition).raw(",");
-        fields(out, record);
+        fields(out, record, decoded, Integer.MAX_VALUE);
         out.raw("}");
     }
 
-    private static void fields(FrameBytes out, Record record) {
-        fields(out, record, Integer.MAX_VALUE);
-    }
-
-    private static void fields(FrameBytes out, Record record, int preview) {
+    private static void fields(FrameBytes out, Record record, @Nullable Decoded decoded, int preview) {
         out.raw("\"offset\":")
                 .number(record.offset())
                 .raw(",\"timestamp\":")
@@ -181,5 +180,8 @@ public enum Encoding {
                     .raw("]");
         }
         out.raw(headers.length == 0 ? "" : "]");
+        if (decoded != null) {
+            DecodedField.write(out.raw(",\"decoded\":"), decoded, preview);
+        }
     }
 }

@@ -6,10 +6,12 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.tailrace.gateway.session.Filter.FieldTest;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +25,12 @@ final class FieldTests {
     /** What a path leads to if that is no plain value. */
     private static final Object STRUCTURE = new Object();
 
+    /** Decoders write a number as text if JavaScript would round it. */
+    private static final Pattern LONG_NUMBER = Pattern.compile("-?(?=[\\d.]{16,100}$)\\d+(\\.\\d+)?");
+
     private final List<FieldTest> tests;
     private final JsonParser parser;
+    private final boolean isDecoded;
 
     /** In a path, any element of a list or any field. */
     private static final String ANY = "*";
@@ -32,7 +38,8 @@ final class FieldTests {
     /** Which tests hold so far. */
     private final boolean[] hold;
 
-    private FieldTests(List<FieldTest> tests, JsonParser parser) {
+    private FieldTests(List<FieldTest> tests, JsonParser parser, boolean isDecoded) {
+        this.isDecoded = isDecoded;
         this.tests = tests;
         this.parser = parser;
         this.hold = new boolean[tests.size()];
@@ -40,13 +47,22 @@ final class FieldTests {
 
     /** Whether all hold. A value that is not JSON has no fields, and so none that fits. */
     static boolean fit(List<FieldTest> tests, @Nullable ByteBuffer value) {
+        return fit(tests, value, false);
+    }
+
+    /** The same for a decoded value, in which long numbers are texts. */
+    static boolean fitDecoded(List<FieldTest> tests, ByteBuffer json) {
+        return fit(tests, json, true);
+    }
+
+    private static boolean fit(List<FieldTest> tests, @Nullable ByteBuffer value, boolean isDecoded) {
         if (tests.isEmpty() || value == null) {
             return tests.isEmpty();
         }
         byte[] bytes = new byte[value.remaining()];
         value.duplicate().get(bytes);
         try (JsonParser parser = FACTORY.createParser(bytes)) {
-            FieldTests reading = new FieldTests(tests, parser);
+            FieldTests reading = new FieldTests(tests, parser, isDecoded);
             if (parser.nextToken() == null) {
                 return false;
             }
@@ -65,7 +81,7 @@ final class FieldTests {
         boolean isStructure = token.isStructStart();
         for (int i = 0; i < asked.length; i++) {
             if (asked[i] && tests.get(i).path().size() == depth) {
-                hold[i] |= holds(tests.get(i), isStructure ? STRUCTURE : plain(token));
+                hold[i] |= holds(tests.get(i), isStructure ? STRUCTURE : plain(token, tests.get(i)));
             }
         }
         if (token == JsonToken.START_OBJECT) {
@@ -100,9 +116,14 @@ final class FieldTests {
         }
     }
 
-    private @Nullable Object plain(JsonToken token) throws IOException {
+    private @Nullable Object plain(JsonToken token, FieldTest test) throws IOException {
         return switch (token) {
-            case VALUE_STRING -> parser.getText();
+            case VALUE_STRING ->
+                isDecoded
+                                && test.operand() instanceof Number
+                                && LONG_NUMBER.matcher(parser.getText()).matches()
+                        ? new BigDecimal(parser.getText())
+                        : parser.getText();
             case VALUE_NUMBER_INT -> parser.getNumberValue();
             case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
             case VALUE_TRUE -> true;
@@ -141,6 +162,9 @@ final class FieldTests {
     }
 
     private static boolean ordered(@Nullable Object left, @Nullable Object right, List<Integer> wanted) {
+        if (left instanceof BigDecimal exact && right instanceof Number b && !(b instanceof Double)) {
+            return wanted.contains(exact.compareTo(new BigDecimal(b.toString())));
+        }
         if (left instanceof Number a && right instanceof Number b) {
             boolean whole = !isFraction(a) && !isFraction(b);
             return wanted.contains(

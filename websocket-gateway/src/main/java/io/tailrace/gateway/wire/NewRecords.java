@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,39 @@ final class NewRecords {
             }
         }
         return new NewRecord(
-                partition, bytes("key", fields.any("key")), bytes("value", fields.any("value")), List.copyOf(headers));
+                partition,
+                bytes("key", fields.any("key")),
+                bytes("value", fields.any("value")),
+                List.copyOf(headers),
+                encode(fields));
+    }
+
+    private static NewRecord.@Nullable Encode encode(JsonFields fields) {
+        return switch (fields.any("encode")) {
+            case null -> null;
+            case Boolean wanted -> wanted ? new NewRecord.Encode(null, "", null) : null;
+            case JsonObject object -> {
+                JsonFields parts = new JsonFields(object).only(Set.of("key", "value", "message"));
+                yield new NewRecord.Encode(
+                        subject(parts.any("key")),
+                        subject(parts.any("value")),
+                        parts.has("message") ? parts.text("message") : null);
+            }
+            default ->
+                throw new BadFrameException(
+                        "\"encode\" must be true, or an object like {\"key\":true,\"value\":\"subject\"}");
+        };
+    }
+
+    private static @Nullable String subject(@Nullable Object named) {
+        return switch (named) {
+            case null -> null;
+            case Boolean wanted -> wanted ? "" : null;
+            case String name when !name.isEmpty() -> name;
+            default ->
+                throw new BadFrameException(
+                        "\"key\" and \"value\" of \"encode\" must be true or the name of a subject");
+        };
     }
 
     /** Of a header in an object; one of the name {@code json} is as good as any. */

@@ -3,6 +3,8 @@ package io.tailrace.gateway.wire;
 
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read.AbortedTransaction;
+import io.tailrace.gateway.decoding.Decoded;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.search.Match;
 import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.Filter;
@@ -43,7 +45,13 @@ public final class SearchScan {
      * @param binary whether values that are not text match without a test of the text and of JSON fields
      */
     public SearchScan(Filter filter, @Nullable String text, int preview, boolean binary) {
-        this.view = new View(Encoding.EVENTS, filter);
+        this(filter, text, preview, binary, null);
+    }
+
+    /** @param schemas decode the records, before the tests; null for none */
+    public SearchScan(
+            Filter filter, @Nullable String text, int preview, boolean binary, @Nullable TopicSchemas schemas) {
+        this.view = new View(Encoding.EVENTS, filter).decodedBy(schemas);
         this.undecoded = binary ? new View(Encoding.EVENTS, filter.withoutFields()) : null;
         this.text = TextTest.of(text);
         this.preview = preview;
@@ -84,9 +92,14 @@ public final class SearchScan {
     }
 
     private boolean fits(Record record) {
-        return undecoded != null && isDecodedByClient(record.value())
+        return undecoded != null && isDecodedByClient(record.value()) && view.valueToTest(record) == null
                 ? undecoded.shows(record)
-                : view.shows(record) && (text == null || text.fits(record));
+                : view.shows(record) && (text == null || text.fits(record) || isInDecoded(text, record));
+    }
+
+    private boolean isInDecoded(TextTest test, Record record) {
+        Decoded decoded = view.decoded(record);
+        return decoded != null && (test.isIn(view.valueToTest(record)) || test.isIn(decoded.keyJson()));
     }
 
     /** A value that is cut cannot be decoded. It is sent all the same if only decoding could find its fields, so that the client can count it. */
@@ -120,7 +133,8 @@ public final class SearchScan {
             firstMs = records == 1 ? lastMs : firstMs;
             if (fits(record)) {
                 Buffer json = foundBytes < part.roomBytes() ? encoded(record) : null;
-                foundBytes += json == null ? Encoding.objectBytes(record, preview) : json.length();
+                foundBytes +=
+                        json == null ? Encoding.objectBytes(record, view.decoded(record), preview) : json.length();
                 matches.add(new Match(
                         part.partition().partition(), record.offset(), lastMs, ChunkWriter.payload(record), json));
             }
@@ -129,7 +143,7 @@ public final class SearchScan {
 
         private Buffer encoded(Record record) {
             if (!chunks) {
-                return Encoding.object(part.partition().partition(), record, preview);
+                return Encoding.object(part.partition().partition(), record, view.decoded(record), preview);
             }
             ChunkWriter writer = new ChunkWriter(part.partition(), view, Position.at(record.offset()));
             writer.add(record, ChunkWriter.payload(record));

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param rest where an earlier answer ended
  * @param preview how many bytes of a long key or value are wanted
  * @param binary whether values that are not text are returned untested: the client decodes them
+ * @param decode whether records that name a schema are tested and returned as JSON too
  */
 public record SearchWish(
         Filter filter,
@@ -27,7 +28,8 @@ public record SearchWish(
         List<Integer> partitions,
         Optional<List<Range>> rest,
         int preview,
-        boolean binary) {
+        boolean binary,
+        boolean decode) {
 
     private static final int USUAL_LIMIT = 50;
     private static final int MOST_AT_ONCE = 1000;
@@ -38,11 +40,24 @@ public record SearchWish(
     public static final int WHOLE = Integer.MAX_VALUE;
 
     private static final Set<String> FIELDS =
-            Set.of("filter", "text", "order", "limit", "partitions", "rest", "preview", "binary");
+            Set.of("filter", "text", "order", "limit", "partitions", "rest", "preview", "binary", "decode");
+
+    /** A search that decodes records unless the client does. */
+    public SearchWish(
+            Filter filter,
+            @Nullable String text,
+            boolean newestFirst,
+            int limit,
+            List<Integer> partitions,
+            Optional<List<Range>> rest,
+            int preview,
+            boolean binary) {
+        this(filter, text, newestFirst, limit, partitions, rest, preview, binary, !binary);
+    }
 
     /** The same for another filter. */
     public SearchWish with(Filter other) {
-        return new SearchWish(other, text, newestFirst, limit, partitions, rest, preview, binary);
+        return new SearchWish(other, text, newestFirst, limit, partitions, rest, preview, binary, decode);
     }
 
     /** Reads the body of a search. */
@@ -61,6 +76,7 @@ public record SearchWish(
         if (preview < 1 || preview > MOST_PREVIEW_BYTES && fields.has("preview")) {
             throw new BadFrameException("\"preview\" must be from 1 to " + MOST_PREVIEW_BYTES);
         }
+        boolean binary = fields.has("binary") && fields.truth("binary");
         return new SearchWish(
                 Filters.of(fields.any("filter")),
                 fields.has("text") ? fields.text("text") : null,
@@ -69,7 +85,8 @@ public record SearchWish(
                 fields.list("partitions").stream().map(JsonFields::partition).toList(),
                 fields.any("rest") == null ? Optional.empty() : Optional.of(rest(fields.list("rest"))),
                 (int) preview,
-                fields.has("binary") && fields.truth("binary"));
+                binary,
+                fields.has("decode") ? fields.truth("decode") : !binary);
     }
 
     private static List<Range> rest(List<?> told) {

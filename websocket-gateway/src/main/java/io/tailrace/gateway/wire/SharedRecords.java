@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.decoding.Decoded;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -12,6 +14,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records that a member of a share group has got of one partition.
@@ -22,8 +25,18 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
  */
 public record SharedRecords(int partition, String json, int count, long bytes, List<Long> gaps) {
 
+    /** A response of this size gets no further JSON of decoded records. */
+    private static final int MOST_DECODED_BYTES = 16 << 20;
+
     /** Reads whole batches, of which only some records may be the member's. For workers: it unpacks. */
     public static SharedRecords of(int partition, MemoryRecords batches, List<AcquiredRecords> acquired) {
+        return of(partition, batches, acquired, null);
+    }
+
+    /** @param schemas decode the records; null for none */
+    public static SharedRecords of(
+            int partition, MemoryRecords batches, List<AcquiredRecords> acquired, @Nullable TopicSchemas schemas) {
+        FramedRecord.Wrapper frames = new FramedRecord.Wrapper();
         FrameBytes out = new FrameBytes(256 + batches.sizeInBytes()).raw("[");
         Set<Long> found = new HashSet<>();
         long bytes = 0;
@@ -39,7 +52,10 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
                         out.raw(found.isEmpty() ? "{\"deliveries\":" : ",{\"deliveries\":")
                                 .number(deliveries)
                                 .raw(",\"record\":");
-                        Encoding.JSON_FRAME.record(out, partition, record);
+                        Decoded decoded = out.size() < MOST_DECODED_BYTES
+                                ? FramedRecord.decoded(frames.wrap(record), schemas)
+                                : null;
+                        Encoding.JSON_FRAME.record(out, partition, record, decoded);
                         out.raw("}");
                         found.add(record.offset());
                         bytes += ChunkWriter.payload(record);

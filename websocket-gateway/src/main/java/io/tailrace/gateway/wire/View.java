@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.decoding.Decoded;
+import io.tailrace.gateway.decoding.TopicSchemas;
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Filter.HeaderTest;
 import io.tailrace.gateway.session.KeyScope;
@@ -22,6 +24,7 @@ public final class View {
     private final Encoding encoding;
     private final Filter filter;
     private final boolean packed;
+    private final @Nullable TopicSchemas schemas;
     private final int hash;
     private final boolean showsAll;
 
@@ -31,11 +34,31 @@ public final class View {
 
     /** @param packed whether what is shown is compressed, by {@link Deflate} */
     public View(Encoding encoding, Filter filter, boolean packed) {
+        this(encoding, filter, packed, null);
+    }
+
+    private View(Encoding encoding, Filter filter, boolean packed, @Nullable TopicSchemas schemas) {
+        this.schemas = schemas;
         this.encoding = encoding;
         this.filter = filter;
         this.packed = packed;
-        this.hash = Objects.hash(encoding, filter, packed);
+        this.hash = Objects.hash(encoding, filter, packed, schemas);
         this.showsAll = filter.isAll();
+    }
+
+    /** The same view with records decoded by these schemas; with null, records are not decoded. */
+    public View decodedBy(@Nullable TopicSchemas chosen) {
+        return new View(encoding, filter, packed, chosen);
+    }
+
+    @Nullable
+    TopicSchemas schemas() {
+        return schemas;
+    }
+
+    @Nullable
+    Decoded decoded(Record record) {
+        return FramedRecord.decoded(record, schemas);
     }
 
     public Encoding encoding() {
@@ -57,6 +80,7 @@ public final class View {
                         && hash == view.hash
                         && encoding == view.encoding
                         && packed == view.packed
+                        && Objects.equals(schemas, view.schemas)
                         && filter.equals(view.filter);
     }
 
@@ -89,10 +113,28 @@ public final class View {
     }
 
     boolean shows(Record record) {
-        return showsAll
-                || (keyFits(record.key())
-                        && headersFit(record.headers())
-                        && FieldTests.fit(filter.fields(), record.value()));
+        return showsAll || (keyFits(record.key()) && headersFit(record.headers()) && fieldsFit(record));
+    }
+
+    private boolean fieldsFit(Record record) {
+        if (filter.fields().isEmpty()) {
+            return true;
+        }
+        ByteBuffer json = valueToTest(record);
+        return json == null
+                ? FieldTests.fit(filter.fields(), record.value())
+                : FieldTests.fitDecoded(filter.fields(), json);
+    }
+
+    /** The decoded value, if there is one. Fails the read while the registry is unavailable, as a filter would skip records that match. */
+    @Nullable
+    ByteBuffer valueToTest(Record record) {
+        Decoded decoded = decoded(record);
+        Decoded.Part value = decoded == null ? null : decoded.value();
+        if (value != null && value.isPending()) {
+            throw new IllegalStateException("cannot filter offset " + record.offset() + ": " + value.error());
+        }
+        return value == null ? null : value.json();
     }
 
     private boolean keyFits(@Nullable ByteBuffer key) {

@@ -13,6 +13,7 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.TopicSettings;
+import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -69,6 +70,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private final TransactionCoordinators transactions;
     private final MetadataView metadata;
     private final Authorizer authorizer;
+    private final SchemaValidation validation;
 
     /** Some batches take longer to read than others, some have to be asked about, and a producer's are taken in their order only. */
     private final InTurn inTurn = new InTurn();
@@ -77,7 +79,13 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private final RefusedOnTheWay refused = new RefusedOnTheWay();
     private final JoinedPartitions joined = new JoinedPartitions(MOST_JOINED);
 
-    public ProduceApi(Bus bus, TransactionCoordinators transactions, MetadataView metadata, Authorizer authorizer) {
+    public ProduceApi(
+            Bus bus,
+            TransactionCoordinators transactions,
+            MetadataView metadata,
+            Authorizer authorizer,
+            SchemaLookup schemas) {
+        this.validation = new SchemaValidation(schemas);
         this.bus = bus;
         this.transactions = transactions;
         this.metadata = metadata;
@@ -95,7 +103,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         ProduceResponseData response = split(context, request, split);
         boolean silent = request.acks() == 0;
         long deadlineMs = context.receivedMs() + Math.max(0, request.timeoutMs());
-        Future<Void> read = split.read(check);
+        Future<Void> read = split.validate(split.read(check), validation);
         Future<?> sent = inTurn.run(
                         context.connectionId(),
                         () -> request.transactionalId() == null
@@ -189,7 +197,10 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             if (error == Errors.NONE) {
                 PartitionKey key = PartitionKey.of(topic, partition.index());
                 split.add(key, batches, answer);
-                if ("false".equalsIgnoreCase(topic.configs().get(TopicSettings.RECORDS_CHECK))) {
+                NamedSchemas named = NamedSchemas.ifDemanded(topic);
+                if (named != null) {
+                    split.inspect(answer, named);
+                } else if ("false".equalsIgnoreCase(topic.configs().get(TopicSettings.RECORDS_CHECK))) {
                     split.trust(key);
                 }
             } else {

@@ -13,8 +13,12 @@ import io.tailrace.log.producer.TransactionTerms;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
@@ -37,6 +41,7 @@ final class ProduceSplit {
     private final boolean byTopicId;
     private final RefusedOnTheWay refused;
     private final Set<PartitionKey> trusted = new HashSet<>(0);
+    private Map<PartitionProduceResponse, NamedSchemas> named = Collections.emptyMap();
     private Errors firstError = Errors.NONE;
 
     ProduceSplit(Bus bus, boolean byTopicId, RefusedOnTheWay refused) {
@@ -81,6 +86,37 @@ final class ProduceSplit {
         trusted.add(partition);
     }
 
+    /** The batch with this answer must name registered schemas. */
+    void inspect(PartitionProduceResponse answer, NamedSchemas schemas) {
+        named = named.isEmpty() ? new IdentityHashMap<>(2) : named;
+        named.put(answer, schemas);
+    }
+
+    /** After the batches are read, refuses those that fail schema validation. */
+    Future<Void> validate(Future<Void> read, SchemaValidation validation) {
+        return named.isEmpty() ? read : read.compose(done -> validate(validation));
+    }
+
+    private Future<Void> validate(SchemaValidation validation) {
+        List<Future<?>> checks = new ArrayList<>(named.size());
+        named.forEach(
+                (answer, schemas) -> checks.add(validation.rejection(schemas).andThen(checked -> checked.result()
+                        .ifPresent(why -> reject(answer, why)))));
+        return Future.all(checks).mapEmpty();
+    }
+
+    @SuppressWarnings("ReferenceEquality") // answers of different topics can be equal
+    private void reject(PartitionProduceResponse answer, Append.Result why) {
+        for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
+            for (int i = shard.parts().size() - 1; i >= 0; i--) {
+                if (shard.answers().get(i) == answer) {
+                    refuse(shard.parts().remove(i), shard.answers().remove(i), why.error());
+                    answer.setErrorMessage(why.message());
+                }
+            }
+        }
+    }
+
     /** Has the batches read; those that no consumer could read are refused, and not sent any more. */
     Future<Void> read(RecordCheck check) {
         double weight = 0;
@@ -104,7 +140,10 @@ final class ProduceSplit {
                 Append.Part part = shard.parts().get(i);
                 RecordReader.Outcome outcome = trusted.contains(part.partition()) || part.facts() != null
                         ? null
-                        : check.read(part.records(), mostBytes);
+                        : check.read(
+                                part.records(),
+                                mostBytes,
+                                named.get(shard.answers().get(i)));
                 switch (outcome) {
                     case null -> {}
                     case RecordReader.Outcome.Readable readable -> shard.parts().set(i, part.read(readable.facts()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.produce;
 
+import io.tailrace.log.append.RecordInspector;
 import io.tailrace.log.append.RecordReader;
 import io.tailrace.log.append.RecordReader.Outcome;
 import io.tailrace.protocol.record.BatchChecks;
@@ -52,7 +53,7 @@ final class RecordCheck {
      * @return null if the batch is incomplete or corrupt; the log reports that
      */
     @Nullable
-    Outcome read(ByteBuffer batches, long mostBytes) {
+    Outcome read(ByteBuffer batches, long mostBytes, @Nullable RecordInspector inspector) {
         if (BatchChecks.framing(batches, batches.position(), batches.limit()) != BatchVerdict.VALID) {
             return null;
         }
@@ -62,15 +63,17 @@ final class RecordCheck {
         }
         RecordReader free = idle.poll();
         RecordReader reader = free == null ? new RecordReader() : free;
-        Outcome outcome =
-                hasLargeBlock(view) ? readInTurn(reader, batches, mostBytes) : reader.read(batches, mostBytes);
+        Outcome outcome = hasLargeBlock(view)
+                ? readInTurn(reader, batches, mostBytes, inspector)
+                : reader.read(batches, mostBytes, inspector);
         idle.add(reader);
         return outcome instanceof Outcome.Unreadable && view.crc() != view.computeCrc() ? null : outcome;
     }
 
-    private static Outcome readInTurn(RecordReader reader, ByteBuffer batches, long mostBytes) {
+    private static Outcome readInTurn(
+            RecordReader reader, ByteBuffer batches, long mostBytes, @Nullable RecordInspector inspector) {
         synchronized (LARGE_BLOCK) {
-            return reader.read(batches, mostBytes);
+            return reader.read(batches, mostBytes, inspector);
         }
     }
 

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.api.produce;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.tailrace.cluster.config.SchemaSettings;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.append.RecordInspector;
+import io.tailrace.schemas.SchemaFrame;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the schemas that the records of one batch name. A record that names the same id as the one before costs one comparison. */
+final class NamedSchemas implements RecordInspector {
+
+    /** Of one batch; each costs a look-up on an event loop. */
+    static final int MOST_SCHEMAS = 1_000;
+
+    /** @param guid null if the record names an id */
+    record Name(SchemaSettings part, int id, @Nullable UUID guid) {
+        @Override
+        public String toString() {
+            return guid == null ? "id " + id : "GUID " + guid;
+        }
+    }
+
+    private static final byte[] KEY_HEADER = SchemaFrame.KEY_HEADER.getBytes(US_ASCII);
+    private static final byte[] VALUE_HEADER = SchemaFrame.VALUE_HEADER.getBytes(US_ASCII);
+    private static final int ID_BYTES = 5;
+
+    private final TopicImage topic;
+    private final Part key;
+    private final Part value;
+    private final Map<Name, Integer> firstRecords = new LinkedHashMap<>(2);
+
+    /** The part that the current header is about. */
+    private @Nullable Part ofHeader;
+
+    private @Nullable String problem;
+
+    private NamedSchemas(TopicImage topic) {
+        this.topic = topic;
+        this.key = new Part(SchemaSettings.KEY);
+        this.value = new Part(SchemaSettings.VALUE);
+    }
+
+    /** Returns null if the topic validates neither keys nor values. */
+    static @Nullable NamedSchemas ifDemanded(TopicImage topic) {
+        return SchemaSettings.VALUE.validates(topic.configs()) || SchemaSettings.KEY.validates(topic.configs())
+                ? new NamedSchemas(topic)
+                : null;
+    }
+
+    TopicImage topic() {
+        return topic;
+    }
+
+    /** Each schema, with the index of the first record that names it. */
+    Map<Name, Integer> firstRecords() {
+        return firstRecords;
+    }
+
+    /** Why the batch is invalid whatever the registry holds; null if it is not. */
+    @Nullable
+    String problem() {
+        return problem;
+    }
+
+    @Override
+    public void begin() {
+        firstRecords.clear();
+        problem = null;
+        key.lastId = SchemaFrame.NO_ID;
+        value.lastId = SchemaFrame.NO_ID;
+    }
+
+    @Override
+    public void field(Field field, byte[] page, int at, int length) {
+        if (field == Field.KEY) {
+            key.see(page, at, length);
+        } else if (field == Field.VALUE) {
+            value.see(page, at, length);
+        } else if (field == Field.HEADER_NAME) {
+            ofHeader = is(VALUE_HEADER, page, at, length) ? value : is(KEY_HEADER, page, at, length) ? key : null;
+        } else if (ofHeader != null && length >= 0) {
+            ofHeader.id = id(page, at, length);
+            ofHeader.guid = SchemaFrame.guid(ByteBuffer.wrap(page, at, Math.min(length, VISIBLE_BYTES)));
+        }
+    }
+
+    private static boolean is(byte[] name, byte[] page, int at, int length) {
+        return length == name.length && Arrays.equals(name, 0, length, page, at, at + length);
+    }
+
+    private static int id(byte[] page, int at, int length) {
+        if (length < ID_BYTES || page[at] != 0 || page[at + 1] < 0) {
+            return SchemaFrame.NO_ID;
+        }
+        return page[at + 1] << 24 | (page[at + 2] & 0xff) << 16 | (page[at + 3] & 0xff) << 8 | (page[at + 4] & 0xff);
+    }
+
+    @Override
+    public void endOfRecord(int index) {
+        key.end(index);
+        value.end(index);
+    }
+
+    /** The key or the value of the current record. */
+    private final class Part {
+        private final SchemaSettings settings;
+        private final boolean isValidated;
+
+        /** False for null, which needs no schema: a tombstone, or a record without a key. */
+        private boolean needsSchema;
+
+        private int id;
+        private @Nullable UUID guid;
+        private int lastId;
+
+        Part(SchemaSettings settings) {
+            this.settings = settings;
+            this.isValidated = settings.validates(topic.configs());
+        }
+
+        void see(byte[] page, int at, int length) {
+            needsSchema = isValidated && length >= 0;
+            if (needsSchema) {
+                id = id(page, at, length);
+                guid = null;
+            }
+        }
+
+        void end(int index) {
+            if (needsSchema && (id != lastId || id == SchemaFrame.NO_ID) && problem == null) {
+                add(index);
+            }
+        }
+
+        private void add(int index) {
+            lastId = id;
+            if (id == SchemaFrame.NO_ID && guid == null) {
+                problem = SchemaValidation.reason(
+                        settings, index, "has no schema id. Write it with a serializer for the schema registry");
+            } else if (firstRecords.putIfAbsent(new Name(settings, id, guid), index) == null
+                    && firstRecords.size() > MOST_SCHEMAS) {
+                problem = "The batch names more than " + MOST_SCHEMAS + " schemas. Send smaller batches";
+            }
+        }
+    }
+}

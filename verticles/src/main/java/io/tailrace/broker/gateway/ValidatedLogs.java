@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.gateway;
+
+import io.tailrace.broker.api.produce.SchemaValidation;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.ShareCall;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.LogShards;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Map;
+
+/** The log for the gateway. Records of pages pass the same schema validation as those of Kafka producers. */
+public record ValidatedLogs(LogShards logs, MetadataView metadata, SchemaValidation validation) implements LogShards {
+
+    @Override
+    @SuppressWarnings("unchecked") // the reply of an Append
+    public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+        return request instanceof Append append ? (Future<R>) append(partition, append) : logs.ask(partition, request);
+    }
+
+    private Future<Append.Reply> append(PartitionKey partition, Append append) {
+        TopicImage topic = metadata.image().topic(partition.topicId()).orElse(null);
+        if (topic == null) {
+            return logs.ask(partition, append);
+        }
+        return validation
+                .rejection(topic, append.parts().getFirst())
+                .compose(rejection -> rejection.isEmpty()
+                        ? logs.ask(partition, append)
+                        : Future.succeededFuture(new Append.Reply(List.of(rejection.get()))));
+    }
+
+    @Override
+    public Future<Map<Integer, List<DescribePartitions.Reply>>> describe() {
+        return logs.describe();
+    }
+
+    @Override
+    public Future<List<ShareCall.PartitionLock>> locks(String shareGroup) {
+        return logs.locks(shareGroup);
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.decoding;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.schemas.InvalidDataException;
+import io.tailrace.schemas.ParsedSchema;
+import io.tailrace.schemas.SchemaFrame;
+import io.tailrace.schemas.registry.RegistryException;
+import io.tailrace.schemas.registry.SchemaLookup;
+import io.tailrace.schemas.registry.StoredSchema;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes records by the schemas that they name. For one pass over some batches, on a worker, within {@link RegistryLag#retrying}. */
+public final class RecordDecoder {
+
+    /** A few bytes of Avro can stand for millions of nulls, so the limit for the JSON depends on the stored size. */
+    private static final int LEAST_JSON_LIMIT = 128 * 1024;
+
+    private static final int JSON_PER_STORED_BYTE = 100;
+
+    /** @param parsed null if there is a problem */
+    private record Resolved(boolean isOwn, boolean isAllowed, @Nullable ParsedSchema parsed, String problem) {}
+
+    private final TopicSchemas schemas;
+    private final SchemaLookup registry;
+    private final boolean isUsed;
+    private final String keySubject;
+    private final String valueSubject;
+    private final Map<StoredSchema, Resolved> resolved = new HashMap<>();
+
+    public RecordDecoder(TopicSchemas schemas) {
+        this.schemas = schemas;
+        this.registry = schemas.lag().registry();
+        this.isUsed = registry.isUsed();
+        this.keySubject = schemas.subject(true);
+        this.valueSubject = schemas.subject(false);
+    }
+
+    /** A quick test that plain records fail. */
+    public static boolean mayNameSchema(Record record) {
+        return hasId(record.value())
+                || hasId(record.key())
+                || header(record, SchemaFrame.VALUE_HEADER) != null
+                || header(record, SchemaFrame.KEY_HEADER) != null;
+    }
+
+    private static boolean hasId(@Nullable ByteBuffer bytes) {
+        return bytes != null && SchemaFrame.id(bytes) != SchemaFrame.NO_ID;
+    }
+
+    /** Of several headers with one name, the last counts. */
+    private static @Nullable ByteBuffer header(Record record, String name) {
+        Header[] headers = record.headers();
+        for (int i = headers.length - 1; i >= 0; i--) {
+            if (headers[i].key().equals(name)) {
+                byte[] value = headers[i].value();
+                return value == null ? null : ByteBuffer.wrap(value);
+            }
+        }
+        return null;
+    }
+
+    /** Returns null if neither the key nor the value names a schema, or if the cluster does not use the registry. */
+    public @Nullable Decoded decode(Record record) {
+        if (!isUsed) {
+            return null;
+        }
+        Decoded.Part key = decode(keySubject, header(record, SchemaFrame.KEY_HEADER), record.key());
+        Decoded.Part value = decode(valueSubject, header(record, SchemaFrame.VALUE_HEADER), record.value());
+        return key == null && value == null ? null : new Decoded(key, value);
+    }
+
+    private Decoded.@Nullable Part decode(String subject, @Nullable ByteBuffer header, @Nullable ByteBuffer bytes) {
+        if (bytes == null) {
+            return null;
+        }
+        UUID guid = header == null ? null : SchemaFrame.guid(header);
+        int id = SchemaFrame.id(header == null ? bytes : header);
+        if (guid == null && id == SchemaFrame.NO_ID) {
+            return header == null ? null : failed(id, "the schema header has neither a GUID nor an id");
+        }
+        // A long, a double or a UUID can begin with a zero byte too.
+        boolean mayBePlain = header == null && (id == 0 || bytes.remaining() == 8 || bytes.remaining() == 16);
+        StoredSchema schema = find(subject, guid, id).orElse(null);
+        if (schema == null) {
+            boolean isSure = id == 0
+                    || schemas.lag().confirmUnknown(subject, () -> find(subject, guid, id)
+                            .isPresent());
+            String unknown = "the registry has no schema with " + (guid == null ? "id " + id : "GUID " + guid);
+            return mayBePlain ? null : failed(id, isSure ? unknown : Decoded.Part.UNAVAILABLE);
+        }
+        Resolved known = resolved.computeIfAbsent(schema, it -> resolve(subject, it));
+        return mayBePlain && !known.isOwn ? null : decode(schema, known, header, bytes);
+    }
+
+    private Optional<StoredSchema> find(String subject, @Nullable UUID guid, int id) {
+        return guid == null ? registry.byId(subject, id) : registry.byGuid(guid);
+    }
+
+    private Resolved resolve(String subject, StoredSchema schema) {
+        List<String> subjects =
+                registry.belongsTo(subject, schema.guid()) ? List.of(subject) : registry.subjectsOf(schema);
+        boolean isOwn = subjects.stream().anyMatch(schemas::owns);
+        if (subjects.stream().noneMatch(schemas::allows)) {
+            return new Resolved(
+                    false, false, null, "schema " + schema.id() + " is in no subject that this client may use here");
+        }
+        try {
+            return new Resolved(isOwn, true, registry.parseNow(schema), "");
+        } catch (RegistryException unusable) {
+            return new Resolved(isOwn, true, null, "schema " + schema.id() + " is unusable: " + unusable.getMessage());
+        }
+    }
+
+    private static Decoded.Part decode(
+            StoredSchema schema, Resolved known, @Nullable ByteBuffer header, ByteBuffer bytes) {
+        if (known.parsed == null) {
+            return new Decoded.Part(schema.id(), known.isAllowed ? schema.type() : null, null, known.problem);
+        }
+        try {
+            SchemaFrame frame = header == null
+                    ? SchemaFrame.read(schema.type(), bytes)
+                    : SchemaFrame.read(schema.type(), header, bytes);
+            int limit = Math.clamp(
+                    (long) JSON_PER_STORED_BYTE * bytes.remaining(), LEAST_JSON_LIMIT, ParsedSchema.MAX_JSON_LENGTH);
+            String json = known.parsed.toJson(frame.payload(), frame.messageIndex(), limit);
+            return new Decoded.Part(schema.id(), schema.type(), ByteBuffer.wrap(json.getBytes(UTF_8)), null);
+        } catch (InvalidDataException misfit) {
+            return new Decoded.Part(
+                    schema.id(),
+                    schema.type(),
+                    null,
+                    "the bytes do not match schema " + schema.id() + ": " + misfit.getMessage());
+        }
+    }
+
+    private static Decoded.Part failed(int id, String error) {
+        return new Decoded.Part(id, null, null, error);
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.decoding;
+
+import io.tailrace.cluster.config.SchemaSettings;
+import io.tailrace.cluster.config.SchemaSettings.Strategy;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.Visitor;
+import io.tailrace.schemas.registry.SubjectName;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schemas that a client may use for the records of a topic: those of the topic's own subjects, and others that it may read in the registry. Without that
+ * limit, a client could learn the fields of any schema by writing its id into a record.
+ *
+ * <p>A value: subscribers with equal ones share the decoding.
+ */
+public final class TopicSchemas {
+
+    private static final Predicate<String> ALL = topic -> true;
+    private static final Predicate<String> NONE = topic -> false;
+
+    private final RegistryLag lag;
+    private final String topic;
+    private final boolean byRecordName;
+    private final Predicate<String> seesTopic;
+
+    private TopicSchemas(RegistryLag lag, TopicImage topic, Predicate<String> seesTopic) {
+        this.lag = lag;
+        this.topic = topic.name();
+        this.byRecordName = SchemaSettings.KEY.strategy(topic.configs()) == Strategy.RECORD_NAME
+                || SchemaSettings.VALUE.strategy(topic.configs()) == Strategy.RECORD_NAME;
+        this.seesTopic = seesTopic;
+    }
+
+    /** For one request, with the client's own permissions. */
+    public static TopicSchemas of(RegistryLag lag, TopicImage topic, Visitor visitor) {
+        return new TopicSchemas(lag, topic, visitor::sees);
+    }
+
+    /** For subscriptions. To keep their reads shared there are only two kinds: administrators use all schemas, others the topic's own. */
+    public static TopicSchemas shared(RegistryLag lag, TopicImage topic, Visitor visitor) {
+        return new TopicSchemas(lag, topic, visitor.administers() ? ALL : NONE);
+    }
+
+    RegistryLag lag() {
+        return lag;
+    }
+
+    /** The subject that is named after the topic. */
+    String subject(boolean ofKeys) {
+        return topic + (ofKeys ? "-key" : "-value");
+    }
+
+    /** Whether the name is TOPIC-key, TOPIC-value or TOPIC-RECORD, in any context; or RECORD, if the topic's settings name that strategy. */
+    boolean owns(String subject) {
+        String name = subject.startsWith(":.") ? subject.substring(subject.indexOf(':', 1) + 1) : subject;
+        int hyphen = name.lastIndexOf('-');
+        return hyphen < 0 ? byRecordName : name.substring(0, hyphen).equals(topic);
+    }
+
+    boolean allows(String subject) {
+        return owns(subject) || seesTopic.test(SubjectName.topicOf(subject));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof TopicSchemas it
+                && topic.equals(it.topic)
+                && byRecordName == it.byRecordName
+                && seesTopic.equals(it.seesTopic);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * topic.hashCode() + seesTopic.hashCode();
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.wire;
+
+import io.tailrace.gateway.decoding.Decoded;
+import java.nio.ByteBuffer;
+
+/** Writes the field {@code decoded} of a record: {@code {"value":{"id":1,"format":"AVRO","json":"…"}}}. */
+final class DecodedField {
+
+    private DecodedField() {}
+
+    /** @param preview longer JSON is cut to so many bytes, and {@code truncated} has its full size */
+    static FrameBytes write(FrameBytes out, Decoded decoded, int preview) {
+        out.raw("{");
+        if (decoded.key() != null) {
+            part(out.raw("\"key\":"), decoded.key(), preview);
+        }
+        if (decoded.value() != null) {
+            part(out.raw(decoded.key() == null ? "\"value\":" : ",\"value\":"), decoded.value(), preview);
+        }
+        return out.raw("}");
+    }
+
+    private static void part(FrameBytes out, Decoded.Part part, int preview) {
+        out.raw("{");
+        if (part.id() >= 0) {
+            out.raw("\"id\":").number(part.id()).raw(",");
+        }
+        if (part.format() != null) {
+            out.raw("\"format\":\"").raw(part.format().name()).raw("\",");
+        }
+        ByteBuffer json = part.json();
+        if (json == null) {
+            out.raw("\"error\":").text(String.valueOf(part.error()));
+        } else {
+            out.raw("\"json\":").value(Utf8.beginning(json, preview));
+            if (json.remaining() > preview) {
+                out.raw(",\"truncated\":").number(json.remaining());
+            }
+        }
+        out.raw("}");
+    }
+}
