@@ -27,7 +27,7 @@ export function api(path, { query, ...options } = {}) {
   return ask(url, options);
 }
 
-async function ask(url, { method = 'GET', body, signal }) {
+export async function ask(url, { method = 'GET', body, signal }) {
   let response;
   try {
     response = await fetch(url, {
@@ -42,7 +42,7 @@ async function ask(url, { method = 'GET', body, signal }) {
   }
   const answer = await response.json().catch(() => ({}));
   if (response.status === 401) throw new ApiError(401, { code: 'not-logged-in', text: 'Your login has ended. Reload the page to log in again.' });
-  if (!response.ok) throw new ApiError(response.status, answer);
+  if (!response.ok) throw new ApiError(response.status, 'error_code' in answer ? { code: answer.error_code, text: answer.message } : answer);
   return answer;
 }
 
@@ -50,9 +50,10 @@ export const name = encodeURIComponent;
 
 /** Looks for records of a topic; an answer has some, and says how much is left. */
 export async function search(topic, body, signal) {
-  const answer = await ask(nodeUrl(`v1/topics/${name(topic)}/search`), { method: 'POST', body, signal });
+  const answer = await ask(nodeUrl(`v1/topics/${name(topic)}/search`), { method: 'POST', body: { ...body, decode: true }, signal });
   const bytes = (it) => (it && typeof it === 'object' ? Uint8Array.from(atob(it.base64), (c) => c.charCodeAt(0)) : it);
-  answer.records = answer.records.map((it) => ({ ...it, key: bytes(it.key), value: bytes(it.value), headers: (it.headers ?? []).map(([header, one]) => [header, bytes(one)]) }));
+  const isCut = ({ decoded }) => decoded?.key?.truncated || decoded?.value?.truncated;
+  answer.records = answer.records.map((it) => ({ ...(isCut(it) && { truncated: {} }), ...it, key: bytes(it.key), value: bytes(it.value), headers: (it.headers ?? []).map(([header, one]) => [header, bytes(one)]) }));
   return answer;
 }
 

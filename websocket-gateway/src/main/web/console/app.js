@@ -14,12 +14,17 @@ import { topic } from './topic.js';
 import { groups } from './groups.js';
 import { group } from './group.js';
 import { settingsPage } from './settings.js';
+import { subject } from './subject.js';
+import { schemaById, subjects } from './subjects.js';
 import { palette } from './palette.js';
 
 const ROUTES = [
   [/^\/?$/, overview, 'overview'],
   [/^\/topics$/, topics, 'topics'],
   [/^\/topics\/([^/]+)(?:\/([a-z]+))?$/, topic, 'topics'],
+  [/^\/schemas$/, subjects, 'schemas'],
+  [/^\/schemas\/ids\/(\d+)$/, schemaById, 'schemas'],
+  [/^\/schemas\/([^/]+)$/, subject, 'schemas'],
   [/^\/groups$/, groups, 'groups'],
   [/^\/groups\/([^/]+)$/, group, 'groups'],
   [/^\/access(?:\/([a-z]+))?$/, access, 'access'],
@@ -30,6 +35,7 @@ const NAV = [
   ['overview', 'Overview', '#/', 'o'],
   ['topics', 'Topics', '#/topics', 't'],
   ['groups', 'Groups', '#/groups', 'g'],
+  ['schemas', 'Schemas', '#/schemas', 'r'],
   ['access', 'Access', '#/access', 'a'],
   ['settings', 'Settings', '#/settings', 's'],
 ];

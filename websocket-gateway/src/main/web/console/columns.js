@@ -5,7 +5,7 @@ import { ask, field } from './dialogs.js';
 import { h } from './dom.js';
 import { fieldOf, pathsOf } from './filter.js';
 import { count, size, time } from './format.js';
-import { FORMATS, isBinary, read } from './formats.js';
+import { cutSize, FORMATS, isBinary, partOf, read } from './formats.js';
 import { bytesOf, isReadable } from './bytes.js';
 import { setShown } from './settings-store.js';
 import { preview, visible } from './values.js';
@@ -22,11 +22,15 @@ const COLUMNS = {
   partition: { title: 'Partition', kind: 'number muted', cell: (record) => record.partition },
   offset: { title: 'Offset', kind: 'number', cell: (record) => count(record.offset) },
   time: { title: 'Time', kind: 'time', cell: (record) => time(record.timestamp) },
-  key: { title: 'Key', kind: 'record-key', cell: (record, shown) => preview(record.key, shown.key, shown.schema, record.truncated?.key) },
-  value: { title: 'Value', kind: 'value', cell: (record, shown) => preview(record.value, shown.value, shown.schema, record.truncated?.value) },
+  key: { title: 'Key', kind: 'record-key', cell: (record, shown) => line(record, 'key', shown) },
+  value: { title: 'Value', kind: 'value', cell: (record, shown) => line(record, 'value', shown) },
   headers: { title: 'Headers', kind: 'record-field', cell: (record) => visible(record.headers.map(([name]) => name).join(', ')) },
   size: { title: 'Size', kind: 'number muted', cell: (record) => size(sizeOf(record)) },
 };
+
+function line(record, part, shown) {
+  return preview(partOf(record, part, shown[part]), shown[part], shown.schema, cutSize(record, part, shown[part]));
+}
 
 /** Size of the complete value in bytes. */
 export function sizeOf(record) {
@@ -34,19 +38,20 @@ export function sizeOf(record) {
 }
 
 /** Whether the list needs the complete value of a record that was loaded as a preview: to decode it, or to find fields in it. */
-export function isDecodedWhole({ value, truncated }, shown) {
+export function isDecodedWhole(record, shown) {
+  const value = partOf(record, 'value', shown.value);
   const isText = typeof value === 'string' && isReadable(value);
-  return truncated?.value <= LONGEST_DECODED && (!isText || isBinary(shown.value) || fieldsOf(shown).length > 0);
+  return cutSize(record, 'value', shown.value) <= LONGEST_DECODED && (!isText || isBinary(shown.value) || fieldsOf(shown).length > 0);
 }
 
 /** The text of a field of a record's value; undefined if there is none. */
 export function fieldText(record, path, shown) {
-  const { text } = read(record.value, shown.value, shown.schema);
+  const { text } = read(partOf(record, 'value', shown.value), shown.value, shown.schema);
   return text === null ? undefined : fieldOf(text, path);
 }
 
 function fieldCell(record, path, shown) {
-  if (record.truncated?.value || record.value?.length > LONGEST_DECODED) return h('span', { class: 'nothing', title: 'The value is too long to show its fields here' }, '…');
+  if (cutSize(record, 'value', shown.value) || record.value?.length > LONGEST_DECODED) return h('span', { class: 'nothing', title: 'The value is too long to show its fields here' }, '…');
   const text = fieldText(record, path, shown);
   return text === undefined ? h('span', { class: 'nothing' }, '–') : h('span', { dir: 'auto' }, visible(text));
 }
@@ -112,7 +117,7 @@ export function chooseColumns(topic, shown, records, done) {
 }
 
 function offered(records, shown) {
-  const texts = records.slice(0, 20).filter((record) => !record.truncated).map((record) => read(record.value, shown.value, shown.schema).text ?? '');
+  const texts = records.slice(0, 20).filter((record) => !record.truncated).map((record) => read(partOf(record, 'value', shown.value), shown.value, shown.schema).text ?? '');
   return [...new Set(texts.flatMap((text) => [...pathsOf(text).keys()]))].slice(0, 50);
 }
 

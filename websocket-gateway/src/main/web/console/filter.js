@@ -6,7 +6,7 @@
 // The broker tests records where they are stored. The page tests what only it can decode, such as Avro: see {@link divide}.
 
 import { base64, isReadable } from './bytes.js';
-import { encoded, isBinary, read } from './formats.js';
+import { cutSize, encoded, isBinary, partOf, read } from './formats.js';
 
 const COMPARISONS = { ':': 'eq', '=': 'eq', '!=': 'ne', '<': 'lt', '<=': 'le', '>': 'gt', '>=': 'ge' };
 const SIGNS = { eq: 'is', ne: 'is not', lt: '<', le: '≤', gt: '>', ge: '≥', prefix: 'begins with' };
@@ -72,14 +72,15 @@ export function textTest(text) {
   const compiled = pattern && new RegExp(pattern, 'is');
   const lower = text.toLowerCase();
   const test = (it) => (compiled ? compiled.test(readable(it)) : readable(it).toLowerCase().includes(lower));
-  return (record) => test(record.key) || test(record.value) || record.headers.some(([header, it]) => test(header) || test(it));
+  const isIn = (record, part) => test(record[part]) || test(record.decoded?.[part]?.json);
+  return (record) => isIn(record, 'key') || isIn(record, 'value') || record.headers.some(([header, it]) => test(header) || test(it));
 }
 
 /**
  * Divides the tests between the broker, which knows text and JSON, and the page, which decodes other formats.
  *
  * @param shown the formats of keys and values, and the schema
- * @param decodes whether some keys and some values are not text, so that all of them are tested here
+ * @param decodes whether some keys and some values are not text, so that all of them are tested here; `registeredKeys` if the broker decodes some keys
  * @returns filter and text for the broker; `binary` if it is to send all records whose value is not text; and `test` for the records that it sends.
  *     That returns true, false, or why a value could not be decoded
  */
@@ -87,14 +88,16 @@ export function divide({ filter = {}, text }, { key: keys, value: values, schema
   const { key, keyPrefix, json, ...others } = filter;
   const wantsNumber = /\d|\\d/.test(text ?? ''); // strings are stored as text in binary formats, numbers are not
   const bytes = key === undefined ? null : encoded(key, keys);
-  const testsKey = decodes.keys && !bytes && (key ?? keyPrefix) !== undefined;
+  const testsKey = Boolean(decodes.keys || decodes.registeredKeys) && !bytes && (key ?? keyPrefix) !== undefined;
   const testsAll = (decodes.values && Boolean(json || text)) || (decodes.keys && wantsNumber);
   const binary = !testsAll && values === 'auto' && Boolean(json || wantsNumber);
   const left = { ...others };
   if (!testsKey && key !== undefined) left.key = bytes ? { base64: base64(bytes) } : key;
   if (!testsKey && keyPrefix !== undefined) left.keyPrefix = keyPrefix;
   if (!testsAll && json) left.json = json;
-  const sent = { filter: Object.keys(left).length > 0 ? left : undefined, text: testsAll ? undefined : text };
+  // The broker compares keys as bytes, but finds text in decoded ones: that leaves few records to test here.
+  const keyAsText = testsKey && !decodes.keys && /^[^"\\/]+$/.test(key ?? keyPrefix) ? key ?? keyPrefix : undefined;
+  const sent = { filter: Object.keys(left).length > 0 ? left : undefined, text: testsAll ? undefined : text ?? keyAsText };
   if (!testsKey && !testsAll && !binary) return sent;
 
   let hasText;
@@ -106,13 +109,14 @@ export function divide({ filter = {}, text }, { key: keys, value: values, schema
   }
   const fitsKey = (it) => it !== null && (key === undefined || it === key) && (keyPrefix === undefined || it.startsWith(keyPrefix));
   const test = (record) => {
-    const keyText = read(record.key, keys, schema).text;
+    const keyText = read(partOf(record, 'key', keys), keys, schema).text;
     if (testsKey && !fitsKey(keyText)) return false;
-    const isText = record.value === null || (typeof record.value === 'string' && isReadable(record.value));
+    const content = partOf(record, 'value', values);
+    const isText = content === null || content !== record.value || (typeof content === 'string' && isReadable(content));
     if (!testsAll && (!binary || isText || (record.truncated?.value && !json))) return true; // the broker has tested it
-    const { text: value, problem } = read(record.value, values, schema);
+    const { text: value, problem } = read(content, values, schema);
     const hasAll = (hasText(record) || hasText({ key: keyText, value, headers: [] })) && (!json || (value !== null && fieldsFit(json, value)));
-    return hasAll || (record.truncated?.value ? 'too long to be decoded here' : problem ?? false);
+    return hasAll || (cutSize(record, 'value', values) ? 'too long to be decoded here' : problem ?? record.decoded?.value?.error ?? false);
   };
   return { ...sent, binary, test };
 }
@@ -201,7 +205,7 @@ export function suggestion(written, records, { value, schema }) {
   const fields = new Map();
   for (const record of records) {
     for (const [header] of record.headers) fields.set(`header.${header}`, '');
-    for (const [path, it] of pathsOf(read(record.value, value, schema).text ?? '')) if (!fields.has(`json.${path}`)) fields.set(`json.${path}`, it);
+    for (const [path, it] of pathsOf(read(partOf(record, 'value', value), value, schema).text ?? '')) if (!fields.has(`json.${path}`)) fields.set(`json.${path}`, it);
   }
   const loose = (name) => name.replace(/^(json|header)\./, '').replace(/(^|\.)(\*|\d+)(?=\.|$)/g, '').replace(/^\./, '').toLowerCase();
   const place = {};

@@ -27,6 +27,22 @@ export function isBinary(as) {
   return Object.hasOwn(READ, as);
 }
 
+/**
+ * What to show of a record's key or value: the JSON that the broker has decoded by its schema, unless another format was chosen. A text loses its quotes.
+ *
+ * @param part 'key' or 'value'
+ */
+export function partOf(record, part, as = 'auto') {
+  const { json: text, truncated } = record.decoded?.[part] ?? {};
+  if (text === undefined || (as !== 'auto' && as !== 'json')) return record[part];
+  return text.startsWith('"') && !truncated ? JSON.parse(text) : text;
+}
+
+/** The size in bytes of what {@link partOf} returns only the beginning of; undefined if that is complete. */
+export function cutSize(record, part, as = 'auto') {
+  return partOf(record, part, as) === record[part] ? record.truncated?.[part] : record.decoded[part].truncated;
+}
+
 /** The bytes of a key that is shown as that text; null if only decoding can tell. */
 export function encoded(text, as) {
   const integer = { int32: [4, 'setInt32', Number], int64: [8, 'setBigInt64', BigInt] }[as];

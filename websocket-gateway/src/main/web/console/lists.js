@@ -10,13 +10,14 @@ const PAUSE_MS = 120;
 
 /**
  * @param path of the list in the API
+ * @param source returns a page of a list that the admin API does not have
  * @param usual what the list shows at first; each of it is a parameter of the API
  * @param columns [what to sort by, or null, title, class] each
  * @param row makes a table's row of an item; it needs `data-id`
  * @param what people call them
  * @param nothing what to say when there is nothing
  */
-export function list(page, { path, what = path, usual, columns, row, nothing, everyMs = 3_000 }) {
+export function list(page, { path, what = path, source = (query) => api(path, { query, signal: page.signal }), usual, columns, row, nothing, everyMs = 3_000 }) {
   const wanted = page.state({ search: '', page: 0, ...usual });
   const head = h('thead');
   const body = h('tbody');
@@ -40,7 +41,7 @@ export function list(page, { path, what = path, usual, columns, row, nothing, ev
     const mine = ++turn;
     let found;
     try {
-      found = await api(path, { query: { ...wanted, size: 50 }, signal: page.signal });
+      found = await source({ ...wanted, size: 50 });
     } catch (refused) {
       // What the broker does not tell is no trouble of the page.
       if (mine !== turn || ![400, 403].includes(refused.status)) throw refused;

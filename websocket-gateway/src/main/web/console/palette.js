@@ -9,6 +9,7 @@ const PAGES = [
   ['overview', 'Overview', '#/'],
   ['topics', 'Topics', '#/topics'],
   ['groups', 'Groups', '#/groups'],
+  ['schemas', 'Schemas', '#/schemas'],
   ['access', 'Access', '#/access'],
   ['settings', 'Settings', '#/settings'],
 ];

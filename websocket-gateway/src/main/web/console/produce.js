@@ -4,7 +4,8 @@
 import { gateway } from './api.js';
 import { button, toast } from './controls.js';
 import { ask, field } from './dialogs.js';
-import { h } from './dom.js';
+import { h, put } from './dom.js';
+import { subjectsOf } from './registry.js';
 
 /** What was typed for a topic and not written, as long as the page is open: a dialog is also closed by mistake. */
 const drafts = new Map();
@@ -25,7 +26,26 @@ export function produce(topic, partitions, record = {}, wrote = () => {}) {
   const again = h('input', { type: 'checkbox' });
   const kindOf = h('small');
   const headers = h('div', { class: 'headers' });
+  const schemas = h('div', { class: 'checks', hidden: true });
   let isTyped = Boolean(draft);
+  const inputs = { key, value };
+  const offered = subjectsOf(topic).then(offer, () => {}); // without the registry, records are written as they are typed
+
+  /** A decoded key or value is edited as JSON; while it is unchanged, its stored bytes are written. */
+  function offer(subjects) {
+    schemas.hidden = Object.keys(subjects).length === 0;
+    put(schemas, Object.entries(subjects).map(([part, subject]) => {
+      const json = from.decoded?.[part]?.json;
+      if (json && originals.has(inputs[part])) inputs[part].value = json;
+      return h('label', { class: 'check' }, h('input', { type: 'checkbox', name: `encode-${part}`, checked: isNew || Boolean(json) }), `store the ${part} in the format of ${subject}`);
+    }));
+    kind();
+  }
+
+  function encoding() {
+    const parts = Object.keys(inputs).filter((part) => !originals.has(inputs[part]) || isNew).filter((part) => schemas.querySelector(`[name=encode-${part}]:checked`));
+    return parts.length > 0 ? Object.fromEntries(parts.map((part) => [part, true])) : undefined;
+  }
 
   function header(name, it) {
     const row = h('div', { class: 'pair' },
@@ -61,6 +81,7 @@ export function produce(topic, partitions, record = {}, wrote = () => {}) {
       draft && h('div', { class: 'split muted' }, 'This was typed before, and not written.', button('Clear', { kind: 'quiet small', onclick: clear })),
       h('div', { class: 'pair' }, field('Key', key), field('Partition', partition)),
       h('label', { class: 'field' }, h('span', { class: 'split' }, 'Value', kindOf), value),
+      schemas,
       h('div', { class: 'split' },
         button('Header', { name: 'plus', kind: 'quiet small', onclick: () => header() }),
         h('label', { class: 'check' }, tombstone, 'no value (tombstone)'),
@@ -69,9 +90,10 @@ export function produce(topic, partitions, record = {}, wrote = () => {}) {
     ],
     action: 'Produce',
     submit: async (say) => {
+      await offered;
       const written = typed();
       if (isNew && written.headers.some(([name]) => name === '')) throw new Error('A header has no name');
-      const options = { headers: written.headers, onWait: ({ text }) => say(`Not written yet: ${text}. It is tried again until it is, while this page is open.`) };
+      const options = { headers: written.headers, encode: encoding(), onWait: ({ text }) => say(`Not written yet: ${text}. It is tried again until it is, while this page is open.`) };
       if (written.key !== null) options.key = written.key;
       if (partition.value) options.partition = Number(partition.value);
       const at = await gateway().publish(topic, tombstone.checked ? null : written.value ?? '', options);

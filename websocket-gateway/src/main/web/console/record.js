@@ -8,7 +8,8 @@ import { badge, button, copy, icon, menu, toast } from './controls.js';
 import { h, put } from './dom.js';
 import { jsonLine } from './files.js';
 import { count, size, time } from './format.js';
-import { FORMATS, read } from './formats.js';
+import { FORMATS, partOf, read } from './formats.js';
+import { SCHEMA_TYPES } from './registry.js';
 import { recordAt } from './search.js';
 import { full, isJson, pretty, preview, visible } from './values.js';
 
@@ -71,11 +72,12 @@ function step(event) {
 }
 
 function details(record, { topic, shown, again }) {
-  const value = h('div', null, full(record.value, shown.value, shown.schema));
-  const formats = h('select', { 'aria-label': 'Show the value as', onchange: () => put(value, full(record.value, formats.value, shown.schema)) },
-    FORMATS.map(([id, title]) => h('option', { value: id, selected: id === shown.value }, id === 'auto' ? 'as it looks' : title)));
+  const fullAs = (as) => full(partOf(record, 'value', as), as, shown.schema);
+  const value = h('div', null, fullAs(shown.value));
+  const formats = h('select', { 'aria-label': 'Show the value as', onchange: () => put(value, fullAs(formats.value)) },
+    FORMATS.map(([id, title]) => h('option', { value: id, selected: id === shown.value }, id !== 'auto' ? title : record.decoded?.value?.json ? 'by its schema' : 'as it looks')));
   const text = () => {
-    const { text: it } = read(record.value, formats.value, shown.schema);
+    const { text: it } = read(partOf(record, 'value', formats.value), formats.value, shown.schema);
     return it === null ? hex(bytesOf(record.value)) : isJson(it) ? pretty(it) : it;
   };
   const link = `${location.origin}${location.pathname}#/topics/${name(topic)}?from=offset&partition=${record.partition}&offset=${record.offset}`;
@@ -91,8 +93,18 @@ function details(record, { topic, shown, again }) {
         h('dt', null, 'Partition'), h('dd', null, record.partition),
         h('dt', null, 'Offset'), h('dd', null, count(record.offset)),
         h('dt', null, 'Time'), h('dd', null, time(record.timestamp)),
-        h('dt', null, 'Key'), h('dd', null, preview(record.key, shown.key, shown.schema)),
+        h('dt', null, 'Key'), h('dd', null, preview(partOf(record, 'key', shown.key), shown.key, shown.schema)),
+        schemaLine(topic, record, 'key', 'Key schema'),
+        schemaLine(topic, record, 'value', 'Value schema'),
         h('dt', null, 'Headers'), h('dd', null, record.headers.length === 0 ? h('span', { class: 'muted' }, 'none') : record.headers.map(([header, it]) => h('div', { class: 'header-line' }, badge(visible(header)), ' ', preview(it)))))));
+}
+
+function schemaLine(topic, record, part, title) {
+  if (!record.decoded?.[part]) return null;
+  const { id, format, error } = record.decoded[part];
+  return [h('dt', null, title), h('dd', null,
+    format && h('a', { href: `#/schemas/ids/${id}?subject=${name(`${topic}-${part}`)}` }, `${SCHEMA_TYPES[format]}, id ${id}`),
+    error && h('p', { class: 'problem' }, `Not decoded: ${error}`))];
 }
 
 function curl(topic, record) {

@@ -8,7 +8,7 @@ import { badge, button, choice, empty, icon, menu } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { divide, parse, suggestion } from './filter.js';
 import { count, fromInput, plural, size, toInput } from './format.js';
-import { isBinary, read } from './formats.js';
+import { isBinary, partOf, read } from './formats.js';
 import { Tail } from './live.js';
 import { mayOn } from './permissions.js';
 import { produce } from './produce.js';
@@ -155,11 +155,13 @@ export function records(page, place, topic, known, load) {
     // Where no format was chosen, some records show it.
     const decodes = { keys: isBinary(shown.key), values: isBinary(shown.value) };
     if (shown.key === 'auto' && (text ?? key ?? keyPrefix) !== undefined) {
-      const formats = new Set((await samples()).filter((record) => record.key !== null).map((record) => read(record.key).as));
-      if (formats.size === 1) [shown.key] = formats;
+      const keyed = (await samples()).filter((record) => record.key !== null);
+      const formats = new Set(keyed.filter((record) => !record.decoded?.key?.json).map((record) => read(record.key).as));
+      decodes.registeredKeys = keyed.some((record) => record.decoded?.key?.json);
+      if (formats.size === 1 && !decodes.registeredKeys) [shown.key] = formats;
       decodes.keys = [...formats].some(isBinary);
     }
-    if (live && shown.value === 'auto' && (json || text)) decodes.values = (await samples()).some((record) => isBinary(read(record.value).as));
+    if (live && shown.value === 'auto' && (json || text)) decodes.values = (await samples()).some((record) => isBinary(read(partOf(record, 'value')).as));
     const partitions = known().partitionList.filter((one) => state.partition === '' || String(one.partition) === state.partition);
     const order = state.from === 'newest' ? 'newest' : 'oldest';
     return { gateway: gateway(), topic, partitions, ...divide(written, shown, decodes), order, limit: settings.limit, offset: state.from === 'offset' ? state.offset : undefined, since: state.from === 'time' ? Date.parse(state.time) : undefined };
@@ -233,7 +235,8 @@ export function records(page, place, topic, known, load) {
   function check(record) {
     const { value, schema } = shownOf(topic);
     const { problem } = isBinary(value) && !record.truncated?.value ? read(record.value, value, schema) : {};
-    if (problem) misfits.set(record, problem);
+    const undecoded = value === 'auto' && record.decoded?.value?.error;
+    if (problem || undecoded) misfits.set(record, problem ?? `not decoded: ${undecoded}`);
   }
 
   function mayWrite() {
