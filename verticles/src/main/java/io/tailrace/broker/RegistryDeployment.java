@@ -23,6 +23,7 @@ final class RegistryDeployment {
                 vertx,
                 nodeId,
                 metadata.view(),
+                bus,
                 new ClusterLogs(vertx, nodeId, bus, metadata.view(), calls),
                 new CoordinatorTopics(metadata.view(), metadata.controller(), registry.topics()));
         return new NodeRegistry(ports, registry.isEnabled());

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The registry on three processes while they hang or are killed. */
@@ -31,7 +32,7 @@ class SchemaFailoverIT {
     private static final int CLIENTS = 21;
     private static final int SCHEMAS = Integer.getInteger("tailrace.schemas", 6);
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path dir;
 
     private final Map<Integer, RegistryHttp> nodes = new TreeMap<>();
@@ -62,6 +63,7 @@ class SchemaFailoverIT {
             registerWhile(() -> cluster.kill(leader));
             assertThat(ids.values()).as("all clients get one id for a schema").allMatch(same -> same.size() == 1);
             assertThat(ids.values().stream().flatMap(Set::stream))
+                    .as(() -> ids + cluster.outputs())
                     .doesNotHaveDuplicates()
                     .doesNotContain(1);
 

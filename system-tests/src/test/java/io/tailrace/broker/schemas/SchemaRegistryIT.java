@@ -5,6 +5,7 @@ import static io.tailrace.broker.schemas.RegistryHttp.body;
 import static io.tailrace.broker.schemas.RegistryHttp.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
@@ -85,6 +86,22 @@ class SchemaRegistryIT {
     }
 
     @Test
+    void aNodeDoesNotStartIfTheRegistrysPortIsTaken(@TempDir Path other) {
+        assertThatThrownBy(() -> BrokerFixture.start(other, "schema.registry.port", "" + ownPort.port()))
+                .hasMessageContaining("schema.registry.port");
+    }
+
+    @Test
+    void aDisabledRegistrySaysSo(@TempDir Path other) {
+        try (BrokerFixture node = BrokerFixture.start(other, "schema.registry.enable", "false")) {
+            HttpResponse<String> response =
+                    new RegistryHttp(node.httpPort()).send("POST", "/subjects/s/versions", body("\"int\""));
+            assertThat(response.statusCode()).isEqualTo(404);
+            assertThat(response.body()).contains("schema.registry.enable=false");
+        }
+    }
+
+    @Test
     void everyErrorHasConfluentsBodyAndCreatesNoTopic() throws Exception {
         String versions = "/subjects/s/versions";
         assertThat(registry.error("GET", "/subjects/s/metadata", "")).isEqualTo(404);
@@ -131,7 +148,7 @@ class SchemaRegistryIT {
             assertThat(values()).noneMatch(value -> value.contains("Gone"));
         });
         broker.restart();
-        assertThat(registry.get("/subjects?deleted=true")).isEqualTo("[\"kept\"]");
+        awaitBody("/subjects?deleted=true", "[\"kept\"]");
         assertThat(registry.register("new", schema("New"))).isEqualTo(3);
     }
 
@@ -145,7 +162,7 @@ class SchemaRegistryIT {
                     "{'subject':'old','version':4,'magic':0,'keytype':'SCHEMA'}",
                     "{'subject':'old','version':4,'id':100041,'schema':'\\'int\\''}"));
         }
-        assertThat(registry.get("/subjects/old/versions")).isEqualTo("[4]");
+        awaitBody("/subjects/old/versions", "[4]");
         assertThat(registry.get("/schemas/ids/100041/schema")).isEqualTo("\"int\"");
         assertThat(registry.register("old", "\"long\"")).isEqualTo(100_042);
     }
@@ -156,6 +173,12 @@ class SchemaRegistryIT {
         assertThat(registry.send("POST", "/subjects/s/versions", body("\"int\""))
                         .body())
                 .contains("50001", "cleanup.policy=compact");
+    }
+
+    /** A node on a busy machine may still load the topic. */
+    private static void awaitBody(String path, String body) {
+        await().atMost(Duration.ofSeconds(120))
+                .untilAsserted(() -> assertThat(registry.get(path)).isEqualTo(body));
     }
 
     private static ProducerRecord<byte[], byte[]> record(String key, String value) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
-import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
 import io.tailrace.schemas.registry.RegistryRecord;
@@ -16,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 final class CatchUps {
 
     private static final long PATIENCE_MS = 3_000;
+
+    /** Until the topic is loaded, a request has nothing to fall back on. */
+    private static final long LOAD_PATIENCE_MS = 10_000;
+
     private static final long RETRY_MS = 50;
 
     /** For so long after a failed round, reads do not wait for the same leader again. */
@@ -62,11 +65,12 @@ final class CatchUps {
             return;
         }
         int leaderEpoch = ports.leaderEpoch();
-        endOffset(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS))
-                .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
+        long patienceMs = tail.isLoaded() ? PATIENCE_MS : LOAD_PATIENCE_MS;
+        endOffset(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs))
+                .timeout(patienceMs, TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(RegistryError.NO_LEADER.because(
                         "The leader of " + RegistryRecord.TOPIC + " is unreachable; retry in a moment")))
-                .compose(end -> tail.reach(end, PATIENCE_MS))
+                .compose(end -> tail.reach(end, patienceMs))
                 .onComplete(done -> {
                     outage = done.failed() ? new Outage(leaderEpoch, System.nanoTime()) : null;
                     round.handle(done);
@@ -75,7 +79,7 @@ final class CatchUps {
     }
 
     private Future<Long> endOffset(long deadlineNs) {
-        return ports.offset(tail.partition(), Isolation.READ_COMMITTED, -1, ListOffsetsRequest.LATEST_TIMESTAMP)
+        return ports.offset(tail.partition(), ListOffsetsRequest.LATEST_TIMESTAMP)
                 .compose(found -> {
                     if (found.error() == Errors.NONE) {
                         return Future.succeededFuture(found.offset());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
+import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
 import io.tailrace.broker.group.CoordinatorTopics;
 import io.tailrace.cluster.bus.Isolation;
@@ -19,9 +20,12 @@ import java.util.Optional;
 /**
  * What the registry needs of its node.
  *
+ * @param bus reaches the shards of this node
+ * @param logs reaches a leader on any node, and ignores leader epochs
  * @param topics creates {@code _schemas}
  */
-public record RegistryPorts(Vertx vertx, int nodeId, MetadataView metadata, LogShards logs, CoordinatorTopics topics) {
+public record RegistryPorts(
+        Vertx vertx, int nodeId, MetadataView metadata, Bus bus, LogShards logs, CoordinatorTopics topics) {
 
     Optional<TopicImage> topic() {
         return metadata.image().topic(RegistryRecord.TOPIC);
@@ -37,10 +41,10 @@ public record RegistryPorts(Vertx vertx, int nodeId, MetadataView metadata, LogS
         return partition().map(PartitionImage::leaderEpoch).orElse(-1);
     }
 
-    /** Asks the leader for an offset by one of Kafka's special timestamps. */
-    Future<ListOffsets.Result> offset(PartitionKey partition, Isolation isolation, int leaderEpoch, long timestamp) {
-        ListOffsets.Part part = new ListOffsets.Part(partition, leaderEpoch, timestamp);
-        return logs.ask(partition, new ListOffsets(isolation, List.of(part)))
+    /** Asks the leader, on any node, for a committed offset by one of Kafka's special timestamps. */
+    Future<ListOffsets.Result> offset(PartitionKey partition, long timestamp) {
+        ListOffsets.Part part = new ListOffsets.Part(partition, -1, timestamp);
+        return logs.ask(partition, new ListOffsets(Isolation.READ_COMMITTED, List.of(part)))
                 .map(reply -> reply.results().getFirst())
                 .otherwise(failure -> ListOffsets.Result.refused(BusException.errorOf(failure)));
     }

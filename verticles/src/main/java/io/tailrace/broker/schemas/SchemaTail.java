@@ -116,7 +116,7 @@ final class SchemaTail {
     }
 
     private Future<Long> offset(long timestamp) {
-        return ports.offset(partition, Isolation.READ_COMMITTED, ANY_EPOCH, timestamp)
+        return ports.offset(partition, timestamp)
                 .compose(found -> found.error() == Errors.NONE
                         ? Future.succeededFuture(found.offset())
                         : Future.failedFuture(found.error().name()));

@@ -5,6 +5,7 @@ import io.tailrace.broker.bus.BusException;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.schemas.registry.RegistryDecision;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
@@ -74,20 +75,29 @@ final class SchemaWriter {
 
     private void runFirst() {
         Change change = waiting.element();
-        int leaderEpoch = ports.leaderEpoch();
-        boolean leads =
-                ports.partition().filter(it -> it.leader() == ports.nodeId()).isPresent();
-        Future<ListOffsets.Result> logEnd = leads
-                ? ports.offset(tail.partition(), Isolation.LOG_END, leaderEpoch, ListOffsetsRequest.LATEST_TIMESTAMP)
-                : Future.succeededFuture(ListOffsets.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER));
-        logEnd.compose(end -> decide(change, leaderEpoch, end))
-                .onComplete(done -> ports.vertx().runOnContext(turn -> {
+        int leaderEpoch = Math.max(0, ports.leaderEpoch()); // -1 would match any epoch
+        logEnd(leaderEpoch).compose(end -> decide(change, leaderEpoch, end)).onComplete(done -> ports.vertx()
+                .runOnContext(turn -> {
                     waitingBytes -= waiting.remove().sizeBytes();
                     if (!waiting.isEmpty()) {
                         runFirst();
                     }
                     change.outcome().handle(done);
                 }));
+    }
+
+    /** Has an error unless this node leads in this epoch. */
+    private Future<ListOffsets.Result> logEnd(int leaderEpoch) {
+        ListOffsets.Part part =
+                new ListOffsets.Part(tail.partition(), leaderEpoch, ListOffsetsRequest.LATEST_TIMESTAMP);
+        return askOwnShard(new ListOffsets(Isolation.LOG_END, List.of(part)))
+                .map(reply -> reply.results().getFirst())
+                .otherwise(failure -> ListOffsets.Result.refused(BusException.errorOf(failure)));
+    }
+
+    /** Never {@code ports.logs()}: it would take an outdated decision to the next leader, without the epoch. */
+    private <R> Future<R> askOwnShard(LogRequest<R> request) {
+        return ports.bus().ask(ports.bus().shardOf(tail.partition()), request);
     }
 
     private Future<WriteOutcome> decide(Change change, int leaderEpoch, ListOffsets.Result end) {
@@ -127,8 +137,7 @@ final class SchemaWriter {
     private Future<Append.Result> append(List<RegistryRecord> records, int leaderEpoch, long deadlineMs) {
         ByteBuffer batch = SchemaBatches.encode(records, System.currentTimeMillis());
         Append.Part part = new Append.Part(tail.partition(), leaderEpoch, batch);
-        return ports.logs()
-                .ask(tail.partition(), new Append(Append.Origin.COORDINATOR, ACKS_ALL, deadlineMs, List.of(part)))
+        return askOwnShard(new Append(Append.Origin.COORDINATOR, ACKS_ALL, deadlineMs, List.of(part)))
                 .map(reply -> reply.results().getFirst())
                 .otherwise(failure -> Append.Result.refused(BusException.errorOf(failure)));
     }
