@@ -30,7 +30,7 @@ public final class Clients {
     static KafkaProducer<byte[], byte[]> producer(Target target, Map<String, Object> settings) {
         Map<String, Object> all = new HashMap<>(settings);
         all.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, target.bootstrap());
-        all.put(ProducerConfig.BUFFER_MEMORY_CONFIG, 64L << 20);
+        all.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, 64L << 20);
         return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
     }
 

@@ -23,8 +23,10 @@ public final class Suite {
             Map.of("linger.ms", 5, "batch.size", 65536, "acks", "all", "enable.idempotence", true);
     private static final Map<String, Object> SMALL_BATCHES =
             Map.of("linger.ms", 5, "batch.size", 4096, "acks", "1", "enable.idempotence", false);
+    /** The buffer is small: with these batches, a full one of the usual size outlasts the delivery timeout on a slow machine. */
     private static final Map<String, Object> SMALL_REPLICATED =
-            Map.of("linger.ms", 5, "batch.size", 1024, "acks", "all", "enable.idempotence", true);
+            Map.of("linger.ms", 5, "batch.size", 1024, "acks", "all", "buffer.memory", 1L << 20);
+
     private static final int REPLICAS = 3;
     private static final Map<String, String> NEVER_SYNC = Map.of("flush.messages", Long.toString(Long.MAX_VALUE));
     private static final Map<String, String> ALWAYS_SYNC = Map.of("flush.messages", "1");
