@@ -11,6 +11,7 @@ import io.vertx.core.net.TrustOptions;
 import java.nio.channels.ClosedChannelException;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.KeyManager;
@@ -43,6 +44,10 @@ public final class NodeTls {
 
     static final Set<String> PROTOCOLS = Set.of("TLSv1.3");
 
+    /** The ciphers of TLS 1.3, the fastest first. */
+    private static final List<String> CIPHERS =
+            List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
     private final Mode mode;
     private final ClientSSLOptions client;
     private final ServerSSLOptions server;
@@ -64,6 +69,7 @@ public final class NodeTls {
         options.setKeyCertOptions(KeyCertOptions.wrap(keys))
                 .setTrustOptions(TrustOptions.wrap(trusted))
                 .setEnabledSecureTransportProtocols(PROTOCOLS);
+        CIPHERS.forEach(options::addEnabledCipherSuite);
     }
 
     /** With a certificate that is made, and tried, now. */

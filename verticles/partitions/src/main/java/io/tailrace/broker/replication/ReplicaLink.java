@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandler;
 import io.tailrace.broker.net.FrameAssembler;
 import io.tailrace.cluster.bus.ReplicaCodec;
 import io.tailrace.cluster.bus.ReplicaMessage;
@@ -15,6 +16,10 @@ import io.vertx.core.Promise;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,15 +27,15 @@ import org.slf4j.LoggerFactory;
 /**
  * One connection between two nodes that carries {@link ReplicaMessage}s: an int32 length, then {@link ReplicaCodec}'s bytes.
  *
- * <p>Sits in the pipeline before Vert.x's own handler, which would copy each buffer to the heap. Records go to the socket from where they were read
- * to, and what comes is assembled once, where it stays until it is written to the log: neither way touches the heap. That handler goes on to hear of
- * the ends of reads, at which it flushes what the handshake wrote.
+ * <p>The link comes before Vert.x's own handler in the pipeline, as that would copy each buffer to the heap. Records go to the socket from where they were read,
+ * and a frame is assembled once and stays there until it is in the log. Vert.x's handler still sees the end of each read, at which it flushes the handshake.
+ * On an encrypted connection the link also comes before Netty's TLS handler, and uses {@link TlsRecords} instead.
  *
- * <p>One event loop, but for the methods that say otherwise.
+ * <p>One event loop, except for the methods that say otherwise.
  */
 final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
-    /** Who is at this end. */
+    /** The leader's or the follower's end of the connection. */
     interface Owner {
 
         /** @param frame what the message's records are slices of; the owner's to release */
@@ -47,43 +52,65 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     private final Owner owner;
     private final ChannelHandlerContext vertxHandler;
-    private final boolean isEncrypted;
+    private final @Nullable SslHandler handshaken;
+    private @Nullable TlsRecords tls;
     private @Nullable FrameAssembler frames;
     private boolean closed;
 
-    private ReplicaLink(ChannelHandlerContext vertxHandler, boolean isEncrypted, Owner owner) {
+    private ReplicaLink(ChannelHandlerContext vertxHandler, @Nullable SslHandler handshaken, Owner owner) {
         this.vertxHandler = vertxHandler;
-        this.isEncrypted = isEncrypted;
+        this.handshaken = handshaken;
         this.owner = owner;
     }
 
-    /** Takes the connection over; on its event loop. */
+    /** Takes the connection over, on its event loop. Neither side may send anything between the dial's answer and this call. */
     static ReplicaLink over(NetSocket socket, Owner owner) {
         ChannelHandlerContext last = ((NetSocketInternal) socket).channelHandlerContext();
-        ReplicaLink link = new ReplicaLink(last, socket.isSsl(), owner);
-        last.pipeline().addBefore(last.name(), "replica", link);
+        ChannelHandlerContext tls = last.pipeline().context(SslHandler.class);
+        ReplicaLink link = new ReplicaLink(last, tls == null ? null : (SslHandler) tls.handler(), owner);
+        last.pipeline().addBefore((tls == null ? last : tls).name(), "replica", link);
         return link;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext channel) {
         frames = new FrameAssembler(channel.alloc(), 1, bytes -> true);
+        tls = handshaken == null ? null : new TlsRecords(handshaken.engine(), channel);
     }
 
     /** Where the socket is to read to; null for a buffer of its own choice, as what is encrypted is no part of a frame yet. */
     @Nullable
     ByteBuf target() {
-        return isEncrypted || frames == null ? null : frames.target();
+        return tls == null ? frameTarget() : null;
+    }
+
+    private @Nullable ByteBuf frameTarget() {
+        return frames == null ? null : frames.target();
     }
 
     @Override
-    public void channelRead(ChannelHandlerContext channel, Object bytes) {
-        FrameAssembler open = frames;
-        if (open == null) {
-            ((ByteBuf) bytes).release();
+    public void channelRead(ChannelHandlerContext channel, Object message) throws SSLException {
+        ByteBuf bytes = (ByteBuf) message;
+        if (tls == null) {
+            read(channel, bytes);
             return;
         }
-        open.feed((ByteBuf) bytes);
+        try {
+            if (!closed && !tls.read(bytes, this::frameTarget, plain -> read(channel, plain))) {
+                close();
+            }
+        } finally {
+            bytes.release();
+        }
+    }
+
+    private void read(ChannelHandlerContext channel, ByteBuf bytes) {
+        FrameAssembler open = frames;
+        if (open == null) {
+            bytes.release();
+            return;
+        }
+        open.feed(bytes);
         try {
             ByteBuf frame = open.next(FRAME_BYTES_MAX);
             while (frame != null) {
@@ -130,6 +157,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
+        closed = true;
         if (!(failure instanceof IOException)) {
             LOG.error("{}: replication", channel.channel().remoteAddress(), failure);
         }
@@ -138,27 +166,52 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     /** Any thread. */
     void send(ReplicaMessage message) {
-        ByteBuf bytes = head(message);
-        vertxHandler.executor().execute(() -> {
-            ChannelFuture unused = vertxHandler.writeAndFlush(bytes, vertxHandler.voidPromise());
-        });
+        send(head(message), List.of(), () -> {});
     }
 
     /** Any thread. The answer is released when it is written, or cannot be. */
     void send(ReplicaTransport.Answer answer) {
-        ReplicaMessage.Fetched fetched = answer.fetched();
-        ByteBuf head = head(fetched);
+        send(head(answer.fetched()), answer.fetched().results(), answer.release());
+    }
+
+    private void send(ByteBuf head, List<ReplicaMessage.Result> results, Runnable release) {
         vertxHandler.executor().execute(() -> {
-            ChannelFuture written = vertxHandler.write(head);
-            for (ReplicaMessage.Result result : fetched.results()) {
-                if (result.records().hasRemaining()) {
-                    written = vertxHandler.write(Unpooled.wrappedBuffer(result.records()));
-                }
+            if (tls == null) {
+                writePlain(head, results, release);
+            } else {
+                writeEncrypted(tls, head, results, release);
             }
-            // Writes complete in order, with success or without: when this one does, all before it have.
-            written.addListener(done -> answer.release().run());
-            vertxHandler.flush();
         });
+    }
+
+    private void writePlain(ByteBuf head, List<ReplicaMessage.Result> results, Runnable release) {
+        ChannelFuture written = vertxHandler.write(head);
+        for (ReplicaMessage.Result result : results) {
+            if (result.records().hasRemaining()) {
+                written = vertxHandler.write(Unpooled.wrappedBuffer(result.records()));
+            }
+        }
+        // Writes complete in order, with success or without: when this one does, all before it have.
+        written.addListener(done -> release.run());
+        vertxHandler.flush();
+    }
+
+    private void writeEncrypted(
+            TlsRecords records, ByteBuf head, List<ReplicaMessage.Result> results, Runnable release) {
+        List<ByteBuffer> plain = new ArrayList<>(List.of(head.nioBuffer()));
+        for (ReplicaMessage.Result result : results) {
+            if (result.records().hasRemaining()) {
+                plain.add(result.records().duplicate());
+            }
+        }
+        try {
+            records.write(plain.toArray(ByteBuffer[]::new));
+        } catch (SSLException | RuntimeException failure) {
+            exceptionCaught(vertxHandler, failure);
+        } finally {
+            head.release();
+            release.run();
+        }
     }
 
     private ByteBuf head(ReplicaMessage message) {
