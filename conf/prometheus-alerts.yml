@@ -94,6 +94,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no room for more browsers"
 
+      - alert: TailraceBackupIsOld
+        expr: tailrace_backup_age_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest point of the backup is {{ $value | humanizeDuration }} old; tailrace backup status shows why"
+
       - alert: TailraceFilesRunOut
         expr: process_files_open_files / process_files_max_files > 0.9
         for: 5m

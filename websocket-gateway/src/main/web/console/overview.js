@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { api, name } from './api.js';
+import { backupCard } from './backup.js';
 import { chart, meter } from './charts.js';
 import { badge, button, copy, scrolls } from './controls.js';
 import { h, put, refresh } from './dom.js';
@@ -26,7 +27,7 @@ export async function overview(page) {
   let traffic = null;
   let found = null;
   let groups = null;
-  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, late, nodes ? nodes.elements : topics);
+  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, late, nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
 
   function draw() {
     refresh(tiles,

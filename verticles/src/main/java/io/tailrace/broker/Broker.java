@@ -433,7 +433,7 @@ public final class Broker {
     /** With what the gateway needs to take Kafka connections too: the same APIs and the same budgets. */
     private Future<KafkaWebSockets> listen() {
         ApiRegistry apis =
-                BrokerApis.of(vertx, config, bus, metadata, live, nodes, gatekeeper, audit, metrics, schemas);
+                BrokerApis.of(vertx, config, bus, metadata, live, nodes, gatekeeper, audit, metrics, schemas, backup);
         ListenerPorts listenerPorts = ListenerPorts.plain(
                         new RequestBudget(config.network().queuedMaxBytes()), metrics.listeners())
                 .with(gatekeeper.quotas());

@@ -15,6 +15,7 @@ import io.tailrace.broker.api.access.SaslHandshakeApi;
 import io.tailrace.broker.api.cluster.AdminApis;
 import io.tailrace.broker.api.cluster.AlterReplicaLogDirsApi;
 import io.tailrace.broker.api.cluster.DescribeLogDirsApi;
+import io.tailrace.broker.api.config.BackupConfigsApi;
 import io.tailrace.broker.api.config.LogbackLevels;
 import io.tailrace.broker.api.config.MirrorConfigsApi;
 import io.tailrace.broker.api.fetch.FetchApi;
@@ -116,7 +117,8 @@ final class BrokerApis {
             Gatekeeper gatekeeper,
             Optional<AuditLog> audit,
             NodeMetrics metrics,
-            SchemaLookup schemas) {
+            SchemaLookup schemas,
+            BackupConfigsApi.Backup backup) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
         MetadataView view = metadata.view();
@@ -150,6 +152,7 @@ final class BrokerApis {
         OwnCluster own = new OwnCluster(metadata.properties(), view, metadata.controller(), nodes, topics);
         NodeMirror mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
         apis.replaceAll(api -> MirrorConfigsApi.around(api, mirror, authorizer));
+        apis.replaceAll(api -> BackupConfigsApi.around(api, backup, authorizer));
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(
                 apis,

@@ -47,6 +47,7 @@ public record CommandLine(
             "quotas",
             "reassignments",
             "mirror",
+            "backup",
             "profiles",
             "completion",
             "demo");
@@ -74,6 +75,8 @@ public record CommandLine(
             case "mirror" -> MirrorVerbs.verbs();
             case "profiles", "profile" -> Profiles.verbs();
             case "completion" -> CompletionCommand.verbs();
+            case "backup", "backups" -> BackupVerbs.backup();
+            case "restore" -> BackupVerbs.restore();
             case "demo" -> Demo.verbs();
             default -> List.of();
         };
@@ -121,7 +124,7 @@ public record CommandLine(
             out.println(version.get());
             return OptionalInt.of(0);
         }
-        List<Verb> verbs = verbs(subject);
+        List<Verb> verbs = ours(words);
         if (verbs.isEmpty()) {
             if (elsewhere.containsKey(subject)) {
                 return OptionalInt.empty();
@@ -141,12 +144,20 @@ public record CommandLine(
         return OptionalInt.of(parsed.verb().work().run(call));
     }
 
+    /** A command from elsewhere may have verbs here that its second word names. */
+    private List<Verb> ours(List<String> words) {
+        List<Verb> verbs = verbs(words.get(0));
+        boolean isNamed = words.size() > 1
+                && verbs.stream().anyMatch(verb -> verb.second().equals(words.get(1)));
+        return elsewhere.containsKey(words.get(0)) && !isNamed ? List.of() : verbs;
+    }
+
     private OptionalInt help(List<String> about) {
         if (about.isEmpty() || List.of("help", "version").contains(about.get(0))) {
             out.println(overview());
             return OptionalInt.of(0);
         }
-        List<Verb> verbs = verbs(about.get(0));
+        List<Verb> verbs = ours(about);
         if (verbs.isEmpty()) {
             if (elsewhere.containsKey(about.get(0))) {
                 return OptionalInt.empty();

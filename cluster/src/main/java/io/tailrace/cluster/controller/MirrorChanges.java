@@ -45,7 +45,8 @@ final class MirrorChanges {
 
     /** One record has topic and state, so that no image shows the topic as writable. */
     private static Outcome create(MirrorChange.Create change, TopicCreation creation, TopicIds ids, Draft draft) {
-        if (draft.image().configs(MirrorState.SETTINGS).isEmpty()) {
+        if (draft.image().configs(MirrorState.SETTINGS).isEmpty()
+                && !change.source().startsWith(MirrorState.BACKUP)) {
             return Outcome.refused(Errors.INVALID_REQUEST, "The mirror has been stopped.");
         }
         Draft trial = new Draft(draft.image());
@@ -80,8 +81,11 @@ final class MirrorChanges {
     private static List<MetadataRecord> end(TopicImage topic, MirrorChange.SwitchedTopic switched) {
         MirrorState state = new MirrorState(MirrorState.of(topic).orElseThrow().source(), switched.switchedAt());
         List<MetadataRecord> records = new ArrayList<>();
-        records.add(new MetadataRecord.ConfigChanged(
-                ConfigTarget.topic(topic.name()), Map.of(MirrorState.KEY, state.text()), List.of()));
+        ConfigTarget target = ConfigTarget.topic(topic.name());
+        records.add(
+                state.isRestore()
+                        ? new MetadataRecord.ConfigChanged(target, Map.of(), List.of(MirrorState.KEY))
+                        : new MetadataRecord.ConfigChanged(target, Map.of(MirrorState.KEY, state.text()), List.of()));
         for (PartitionImage partition : topic.partitions()) {
             int epoch = Math.max(partition.leaderEpoch(), switched.sourceEpoch()) + EPOCHS_TO_SPARE;
             records.add(new MetadataRecord.PartitionChanged(topic.id(), EpochJumps.above(partition, epoch)));

@@ -26,6 +26,9 @@ public record MirrorState(String source, long switchedAt) {
     /** Nodes that can mirror report level 1 of this feature. It is never finalized. */
     public static final String FEATURE = "mirror.version";
 
+    /** How the source begins while a topic is restored from a backup. Such a topic is no business of the mirror. */
+    public static final String BACKUP = "backup:";
+
     private static final String FOLLOWS = FOLLOWING + " ";
 
     public static String source(String clusterId, Uuid topicId) {
@@ -52,6 +55,11 @@ public record MirrorState(String source, long switchedAt) {
         Map<String, String> rest = new HashMap<>(configs);
         rest.remove(KEY);
         return rest;
+    }
+
+    /** Whether the source is a backup. */
+    public boolean isRestore() {
+        return source.startsWith(BACKUP);
     }
 
     /** The value of the setting. */

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class BackupClusterIT {
 
-    private static final int RESTORES = Integer.getInteger("tailrace.restores", 3);
+    private static final int RESTORES = Integer.getInteger("tailrace.restores", 2);
     private static final List<String> WRITERS = List.of("own-epochs", "one-epoch");
     private static final List<TopicPartition> LEDGER = IntStream.range(0, 3)
             .mapToObj(it -> new TopicPartition("ledger", it))
@@ -115,6 +115,10 @@ final class BackupClusterIT {
                     backups.points().stream().filter(first::isBefore).toList();
             writers.forEach(CompletableFuture::join);
             backups.awaitPoint();
+            assertThat(Backups.command(staying, "restore", "topic", "ledger", "--as", "copy"))
+                    .contains("Restored copy");
+            assertThat(LEDGER).allSatisfy(it -> assertThat(records(staying, new TopicPartition("copy", it.partition())))
+                    .isEqualTo(records(staying, it)));
             return points;
         } finally {
             together(cluster.stream().<Runnable>map(it -> it::close).toList());

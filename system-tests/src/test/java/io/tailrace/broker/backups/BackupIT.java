@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backups;
 
+import static io.tailrace.broker.backups.Backups.command;
 import static io.tailrace.broker.backups.Backups.record;
 import static io.tailrace.broker.backups.Backups.records;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,6 +82,7 @@ final class BackupIT {
     void useBackUpAndRestore(@TempDir Path temporary) throws Exception {
         dir = temporary;
         backups = new Backups(dir.resolve("backup"));
+        Instant last;
         try (BrokerFixture node = BrokerFixture.start(dir.resolve("old"), backups.settings(RULES));
                 Admin old = node.admin()) {
             node.topic("orders", 4, "retention.ms", "123456789");
@@ -92,12 +98,13 @@ final class BackupIT {
                 producer.commitTransaction();
                 producer.beginTransaction();
                 producer.send(record(PAYMENTS, "p", "open")).get();
-                backups.awaitPoint();
+                last = backups.awaitPoint();
                 Stream.of(ORDERS, TRIMMED, PRICES).forEach(it -> before.put(it, records(node, it)));
                 oldProducerId = producerIds(old, PAYMENTS).getFirst();
             }
         }
-        assertThat(backups.restore(dir.resolve("new"))).contains("Restored node 1", "in 1 places");
+        assertThat(backups.restore(dir.resolve("new"), "--at", last.toString()))
+                .contains("Restored node 1", "and 1 markers");
         restored = BrokerFixture.start(dir.resolve("new"), RULES);
         admin = restored.admin();
     }
@@ -205,6 +212,65 @@ final class BackupIT {
         }
         assertThat(shared.points()).containsAll(oldPoints);
         assertThat(shared.restore(dir.resolve("unused"))).contains("Choose one with --backup");
+    }
+
+    @Test
+    void restoresADeletedTopicIntoTheRunningCluster() throws Exception {
+        Backups own = new Backups(dir.resolve("own"));
+        assertThat(backups.restore(dir.resolve("running"))).contains("Restored");
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("running"), own.settings());
+                Admin its = node.admin()) {
+            own.awaitPoint();
+            assertThat(command(node, "restore", "topic", "orders")).contains("exists", "--as", "exit 1");
+            assertThat(command(node, "restore", "topic", "other")).contains("has no point with the topic", "exit 1");
+            its.deleteTopics(List.of("orders", "payments")).all().get();
+            node.topic("payments", 1);
+            own.awaitPoint();
+
+            assertThat(command(node, "restore", "topic", "orders", "--dry-run"))
+                    .contains("Would restore", "4 partitions");
+            assertThat(command(node, "restore", "topic", "orders"))
+                    .contains("positions of 1 groups", "Restored orders");
+            assertThat(command(node, "restore", "topic", "payments", "--as", "paid"))
+                    .contains("Restored paid");
+
+            assertThat(records(node, TRIMMED)).isEqualTo(before.get(TRIMMED));
+            assertThat(records(node, new TopicPartition("paid", 0))).containsExactly("0:p=committed");
+            assertThat(its.listConsumerGroupOffsets("billing")
+                            .partitionsToOffsetAndMetadata()
+                            .get())
+                    .containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
+            try (KafkaProducer<byte[], byte[]> producer = node.producer()) {
+                assertThat(producer.send(record(EMPTIED, "k", "v")).get().offset())
+                        .isEqualTo(100);
+            }
+        }
+    }
+
+    @Test
+    void showsWhyThereIsNoPointAndGoesOnWhenTheStoreReturns() throws Exception {
+        Path obstacle = Files.createFile(dir.resolve("late"));
+        Backups late = new Backups(obstacle);
+        assertThat(command(restored, "backup", "status")).contains("has no backup", "exit 1");
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("waiting"), late.settings())) {
+            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+                            command(node, "backup", "status"))
+                    .contains("no point yet", "Problem: " + obstacle, "exit 1"));
+            Files.delete(obstacle);
+            late.awaitPoint();
+            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(
+                            command(node, "backup", "--json"))
+                    .contains("\"problem\":null", "exit 0"));
+            assertThat(new JsonObject(get(node, "v1/admin/backup")).getLong("pointMs"))
+                    .isPositive();
+            assertThat(get(node, "metrics")).containsPattern("\ntailrace_backup_age_seconds \\d");
+        }
+    }
+
+    private static String get(BrokerFixture node, String path) throws IOException {
+        try (InputStream page = URI.create(node.web() + path).toURL().openStream()) {
+            return new String(page.readAllBytes(), UTF_8);
+        }
     }
 
     @Test

@@ -10,7 +10,10 @@ import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.store.DirectoryStore;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.command.RestoreCommand;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -18,6 +21,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -81,6 +86,17 @@ record Backups(Path place) {
                 })
                 .execute(all.toArray(String[]::new));
         return printed.toString();
+    }
+
+    /** Runs a command that talks to a cluster, and returns what it prints and its exit code. */
+    static String command(BrokerFixture node, String... words) {
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(printed, true, UTF_8);
+        OptionalInt code = new io.tailrace.client.cli.CommandLine(
+                        Map.of("restore", ""), () -> "", InputStream.nullInputStream(), out, out)
+                .run(Stream.concat(Stream.of(words), Stream.of("-s", node.address()))
+                        .toArray(String[]::new));
+        return printed.toString(UTF_8) + "exit " + code.orElseThrow();
     }
 
     /** The committed records of a partition as {@code offset:key=value}. */

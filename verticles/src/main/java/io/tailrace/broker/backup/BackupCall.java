@@ -5,6 +5,8 @@ import io.tailrace.broker.backup.format.Extent;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** What nodes ask each other for a backup, and the responses. Only nodes with {@code backup.to} receive these. */
@@ -54,6 +56,15 @@ sealed interface BackupCall {
 
     /** The controller sends this to all nodes after each attempt. */
     record CurrentState(BackupState state) implements BackupCall {}
+
+    /** Appends the records of a topic that is being restored to partitions that the node leads. Returns {@link Filled}. */
+    record FillPartitions(Uuid topicId, List<Integer> partitions) implements BackupCall {}
+
+    /** @param lastEpoch the highest leader epoch that these partitions had in the backup */
+    record Filled(int lastEpoch) implements BackupCall {}
+
+    /** The controller sends this to all nodes: why the restores of topics stall, by name. */
+    record RestoreProblems(Map<String, String> problems) implements BackupCall {}
 
     record Confirmed() implements BackupCall {}
 

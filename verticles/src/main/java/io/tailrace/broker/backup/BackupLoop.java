@@ -7,7 +7,6 @@ import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MirrorState;
 import java.io.IOException;
@@ -37,7 +36,6 @@ final class BackupLoop {
     private static final Logger LOG = LoggerFactory.getLogger(BackupLoop.class);
 
     private static final long FIRST_RETRY_MS = 100;
-    private static final long CONTROLLER_TIMEOUT_MS = 10_000;
     private static final long COMPACTED_SLACK_BYTES = 16 << 20;
 
     /** Elections and new topics cost a few attempts; only more failures in a row are logged. */
@@ -50,6 +48,7 @@ final class BackupLoop {
     private final Deadlines deadlines;
     private final Supplier<BackupState> state;
     private final Consumer<BackupState> publish;
+    private final RestoreLoop restores;
     private final SecureRandom random = new SecureRandom();
     private final ScheduledThreadPoolExecutor rounds = new ScheduledThreadPoolExecutor(
             1,
@@ -75,7 +74,9 @@ final class BackupLoop {
             BackupNodes nodes,
             Deadlines deadlines,
             Supplier<BackupState> state,
-            Consumer<BackupState> publish) {
+            Consumer<BackupState> publish,
+            RestoreLoop restores) {
+        this.restores = restores;
         this.rules = rules;
         this.ports = ports;
         this.folders = folders;
@@ -104,6 +105,7 @@ final class BackupLoop {
     private void tick() {
         long begunNs = System.nanoTime();
         if (ports.metadata().image().controllerId() == ports.nodeId()) {
+            restores.look(); // also those that an earlier controller began
             report(attempt());
         } else {
             run = null;
@@ -119,7 +121,7 @@ final class BackupLoop {
     /** Returns why there is no new point; empty if there is one. */
     private String attempt() {
         try {
-            BackupFolder folder = folders.withId(id());
+            BackupFolder folder = folder();
             BackupRun current = run(folder);
             takeInSweep(current);
             ClusterCut cut = new ClusterCutter(ports.metadata()::image, nodes, random).cut();
@@ -165,23 +167,17 @@ final class BackupLoop {
     }
 
     /** The id is in the metadata, so a cluster that begins on empty disks never writes to the folder of an earlier one. */
-    private String id() throws IOException {
+    private BackupFolder folder() throws IOException {
         ConfigTarget cluster = ConfigTarget.brokerDefaults();
         if (!ports.metadata().image().configs(cluster).containsKey(BackupFolder.ID_SETTING)) {
             String id = LocalDate.now(ZoneOffset.UTC).format(DateTimeFormatter.BASIC_ISO_DATE)
                     + HexFormat.of().toHexDigits(random.nextInt());
             var change = new ControllerRequest.ConfigChange(
                     ControllerRequest.ConfigOperation.SET, BackupFolder.ID_SETTING, Optional.of(id));
-            var request = new ControllerRequest.AlterConfigs(
-                    List.of(new ControllerRequest.ConfigAlteration(cluster, List.of(change))), false, false);
-            ControllerReply reply = deadlines.await(
-                    ports.controller().submit(request, CONTROLLER_TIMEOUT_MS).toCompletionStage(),
-                    2 * CONTROLLER_TIMEOUT_MS,
-                    "the controller");
-            LOG.debug("asked for the backup's id {}: {}", id, reply);
+            var alteration = new ControllerRequest.ConfigAlteration(cluster, List.of(change));
+            ports.submit(new ControllerRequest.AlterConfigs(List.of(alteration), false, false), deadlines);
         }
-        return Optional.ofNullable(ports.metadata().image().configs(cluster).get(BackupFolder.ID_SETTING))
-                .orElseThrow(() -> new IOException("the controller has not stored the backup's id"));
+        return folders.own(ports.metadata().image());
     }
 
     private BackupRun run(BackupFolder folder) throws IOException {

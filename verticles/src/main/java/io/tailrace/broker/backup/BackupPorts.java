@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.controller.ControllerClient;
+import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.transaction.MarkerGate;
-import io.tailrace.broker.transaction.TransactionCoordinators;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ControllerReply;
+import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.Outcome;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -26,6 +31,31 @@ public record BackupPorts(
         ControllerClient controller,
         BooleanSupplier inTouch,
         Function<ClusterImage, ConfigLayers> layers,
-        TransactionCoordinators transactions,
+        NodeApis apis,
         MarkerGate markers,
-        Path spool) {}
+        Path spool) {
+
+    private static final long CONTROLLER_TIMEOUT_MS = 10_000;
+
+    /** Asks the controller for one change, waits, and fails if it is rejected. */
+    void submit(ControllerRequest request, Deadlines deadlines) throws IOException {
+        ControllerReply reply = deadlines.await(
+                controller.submit(request, CONTROLLER_TIMEOUT_MS).toCompletionStage(),
+                2 * CONTROLLER_TIMEOUT_MS,
+                "the controller");
+        Outcome outcome =
+                switch (reply) {
+                    case ControllerReply.Done it -> it.outcome();
+                    case ControllerReply.Refused it -> it.outcome();
+                    case ControllerReply.FeaturesUpdated it -> it.outcome();
+                    case ControllerReply.TopicsCreated it ->
+                        it.topics().getFirst().outcome();
+                    case ControllerReply.ConfigsAltered it ->
+                        it.targets().getFirst().outcome();
+                    default -> throw new IllegalStateException("the controller has returned " + reply);
+                };
+        if (!outcome.isOk()) {
+            throw new IOException(outcome.message().isEmpty() ? outcome.error().message() : outcome.message());
+        }
+    }
+}

@@ -127,7 +127,10 @@ final class BackupRun {
         if (copy == null && bounds.end() == 0) {
             return Optional.empty();
         }
-        if (copy == null || copy.end() < bounds.start() || copy.end() > bounds.end() || copy.start() > bounds.start()) {
+        if (copy == null
+                || copy.end() < bounds.start()
+                || copy.end() > bounds.end()
+                || (copy.start() > bounds.start() && copy.extents().isEmpty())) {
             copy = restart(key, Math.min(bounds.start(), bounds.end()), timeMs);
         }
         copy = copy.startingAt(Math.min(bounds.start(), copy.end()));

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import io.tailrace.broker.backup.BackupCall.Confirmed;
 import io.tailrace.broker.backup.BackupCall.Declined;
 import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.bus.Receivers;
 import io.tailrace.broker.bus.RecordCodec;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.broker.nodes.AwaitedNodes;
+import io.tailrace.broker.transaction.TransactionCoordinators;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
@@ -25,14 +29,15 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,12 +57,15 @@ public final class BackupVerticle extends VerticleBase {
     private final Deadlines deadlines = new Deadlines();
     private final SecureRandom random = new SecureRandom();
     private final ShardLogs logs;
-    private final ExecutorService uploader = Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().name("tailrace-backup-upload").daemon().factory());
+    private final ExecutorService workers = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("tailrace-backup-worker-", 0).daemon().factory());
 
     private final AtomicBoolean uploading = new AtomicBoolean();
+    private final AtomicBoolean filling = new AtomicBoolean();
+    private final AtomicBoolean choosing = new AtomicBoolean();
+    private final BackupStatus status;
     private volatile boolean stopped;
-    private volatile BackupState state = BackupState.STARTING;
+    private volatile @Nullable FolderKeeper folders;
     private Runnable closing = () -> {};
 
     public BackupVerticle(BackupRules rules, BackupPorts ports) {
@@ -65,34 +73,59 @@ public final class BackupVerticle extends VerticleBase {
         this.ports = ports;
         this.awaited = new AwaitedNodes(ports.metadata());
         this.logs = new ShardLogs(ports.bus());
+        this.status = new BackupStatus(rules, ports.metadata());
     }
 
-    /** As the controller has reported it last. From any thread. */
-    public BackupState state() {
-        return state;
+    public BackupStatus status() {
+        return status;
+    }
+
+    /** Begins the restore of a topic, and returns the report. From any thread, after the start. */
+    public Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
+        return alone(choosing, () -> new TopicRestore(ports, folders(), deadlines).begin(topic, arguments, dryRun));
     }
 
     @Override
     public Future<?> start() {
         vertx.eventBus().registerCodec(new RecordCodec<>(BackupCall.class, CODEC));
         return vertx.executeBlocking(() -> rules.address().open(vertx, rules.timeoutMs(), ports.spool()))
-                .compose(store -> {
-                    FolderKeeper folders = new FolderKeeper(store, rules.secret());
-                    BackupLoop loop =
-                            new BackupLoop(rules, ports, folders, this::ask, deadlines, this::state, this::publish);
-                    closing = () -> {
-                        loop.stop();
-                        store.close();
-                    };
-                    return vertx.eventBus()
-                            .<BackupCall>consumer(
-                                    Addresses.backup(ports.nodeId()),
-                                    Receivers.thatAnswer(message -> answer(message.body(), folders)
-                                            .otherwise(failure -> new Declined(Deadlines.reason(failure)))
-                                            .onSuccess(response -> message.reply(response, options()))))
-                            .completion()
-                            .onSuccess(listening -> loop.start());
-                });
+                .compose(this::start);
+    }
+
+    private Future<?> start(ObjectStore store) {
+        folders = new FolderKeeper(store, rules.secret());
+        RestoreLoop restores = new RestoreLoop(
+                ports,
+                new TopicFilling(ports, folders(), deadlines),
+                this::ask,
+                problems -> publish(new BackupCall.RestoreProblems(problems)));
+        BackupLoop loop = new BackupLoop(
+                rules,
+                ports,
+                folders(),
+                this::ask,
+                deadlines,
+                status::state,
+                state -> {
+                    status.state(state);
+                    publish(new BackupCall.CurrentState(state));
+                },
+                restores);
+        closing = () -> {
+            loop.stop();
+            store.close();
+        };
+        return vertx.eventBus()
+                .<BackupCall>consumer(
+                        Addresses.backup(ports.nodeId()), Receivers.thatAnswer(message -> answer(message.body())
+                                .otherwise(failure -> new Declined(Deadlines.reason(failure)))
+                                .onSuccess(response -> message.reply(response, options()))))
+                .completion()
+                .onSuccess(listening -> loop.start());
+    }
+
+    private FolderKeeper folders() {
+        return requireNonNull(folders);
     }
 
     @Override
@@ -100,11 +133,11 @@ public final class BackupVerticle extends VerticleBase {
         stopped = true;
         closing.run();
         deadlines.close();
-        uploader.shutdown();
+        workers.shutdown();
         return Future.succeededFuture();
     }
 
-    private Future<BackupCall> answer(BackupCall call, FolderKeeper folders) {
+    private Future<BackupCall> answer(BackupCall call) {
         return switch (call) {
             case BackupCall.AwaitCoordinators it ->
                 awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> askCoordinators());
@@ -116,9 +149,17 @@ public final class BackupVerticle extends VerticleBase {
                                 : new Declined("finding the ends of all partitions took too long"));
             case BackupCall.FindOffsets it ->
                 awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> findOffsets(it.parts()));
-            case BackupCall.UploadRanges it -> upload(it, folders);
+            case BackupCall.UploadRanges it -> upload(it);
+            case BackupCall.FillPartitions it ->
+                alone(filling, () -> new TopicFilling(ports, folders(), deadlines).fill(it));
+            case BackupCall.RestoreProblems it -> {
+                status.restoreProblems(it.problems());
+                yield Future.succeededFuture(new Confirmed());
+            }
             case BackupCall.CurrentState it -> {
-                state = it.state();
+                if (ports.metadata().image().controllerId() != ports.nodeId()) { // its own state is newer
+                    status.state(it.state());
+                }
                 yield Future.succeededFuture(new Confirmed());
             }
             default -> Future.failedFuture("a response came in place of a call");
@@ -136,7 +177,7 @@ public final class BackupVerticle extends VerticleBase {
 
     /** A coordinator that answers has begun the markers that its predecessor left unfinished. */
     private Future<BackupCall> askCoordinators() {
-        return ports.transactions()
+        return new TransactionCoordinators(ports.nodeId(), ports.bus(), ports.metadata(), ports.apis())
                 .askAll(new TransactionRequest.Describe(""))
                 .map(replies -> replies.stream().allMatch(TransactionReply.Answered.class::isInstance)
                         ? new Confirmed()
@@ -170,31 +211,41 @@ public final class BackupVerticle extends VerticleBase {
                 : new Declined("it has no contact with the controller");
     }
 
-    private Future<BackupCall> upload(BackupCall.UploadRanges request, FolderKeeper folders) {
-        if (!uploading.compareAndSet(false, true)) {
-            return Future.failedFuture("it still works on an earlier upload");
-        }
+    private Future<BackupCall> upload(BackupCall.UploadRanges request) {
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.budgetMs());
         BooleanSupplier hasTime = () -> !stopped && System.nanoTime() - endNs < 0;
-        Supplier<BackupCall> work = () -> {
-            try {
-                return new ExtentCopier(
-                                folders.named(request.folder()), logs, random, hasTime, ExtentCopier.OBJECT_BYTES)
-                        .copy(request);
-            } catch (IOException failed) {
-                return new Declined(Deadlines.reason(failed));
-            } finally {
-                uploading.set(false);
-            }
-        };
-        return Future.fromCompletionStage(CompletableFuture.supplyAsync(work, uploader), context);
+        return alone(uploading, () -> new ExtentCopier(
+                        folders().named(request.folder()), logs, random, hasTime, ExtentCopier.OBJECT_BYTES)
+                .copy(request));
     }
 
-    private void publish(BackupState changed) {
-        state = changed;
+    /** Runs work that blocks on a worker, unless work of its kind is under way. Completes on the calling context. */
+    private <T> Future<T> alone(AtomicBoolean busy, Callable<T> work) {
+        if (stopped || !busy.compareAndSet(false, true)) {
+            return Future.failedFuture("the node is busy with an earlier request");
+        }
+        CompletableFuture<T> result = new CompletableFuture<>();
+        workers.execute(() -> {
+            try {
+                T done = work.call();
+                busy.set(false);
+                result.complete(done);
+            } catch (Exception failed) {
+                if (failed instanceof RuntimeException && !stopped) {
+                    LOG.error("the backup failed", failed);
+                }
+                busy.set(false);
+                result.completeExceptionally(new IOException(Deadlines.reason(failed), failed));
+            }
+        });
+        return Future.fromCompletionStage(result, vertx.getOrCreateContext());
+    }
+
+    /** Sends a report to all nodes. The next one makes up for a loss. */
+    private void publish(BackupCall report) {
         context.runOnContext(now -> ports.metadata().image().brokers().values().stream()
-                .filter(node -> !node.fenced() && node.id() != ports.nodeId())
-                .forEach(node -> send(node.id(), new BackupCall.CurrentState(changed), rules.timeoutMs())
+                .filter(node -> !node.fenced())
+                .forEach(node -> send(node.id(), report, rules.timeoutMs())
                         .onFailure(lost -> LOG.debug("node {} did not get the state of the backup", node.id(), lost))));
     }
 

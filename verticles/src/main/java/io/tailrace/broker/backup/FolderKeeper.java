@@ -2,8 +2,12 @@
 package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +25,7 @@ final class FolderKeeper {
         this.secret = secret;
     }
 
-    synchronized BackupFolder withId(String id) throws IOException {
+    private synchronized BackupFolder withId(String id) throws IOException {
         if (!ID.matcher(id).matches()) {
             throw new IOException(
                     "the setting " + BackupFolder.ID_SETTING + " is invalid; delete it to begin a new backup");
@@ -30,6 +34,20 @@ final class FolderKeeper {
             known = BackupFolder.of(store, id, secret);
         }
         return known;
+    }
+
+    /** The folder of this cluster. */
+    BackupFolder own(ClusterImage image) throws IOException {
+        String id = image.configs(ConfigTarget.brokerDefaults()).get(BackupFolder.ID_SETTING);
+        if (id == null) {
+            throw new IOException("the backup of this cluster has not begun yet");
+        }
+        return withId(id);
+    }
+
+    /** Any folder of the store, to read from. */
+    BackupFolder any(String name) throws IOException {
+        return RestorePoint.folder(store, secret, Optional.of(name));
     }
 
     /** The folder that the controller names. */

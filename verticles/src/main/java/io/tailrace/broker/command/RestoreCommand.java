@@ -130,7 +130,7 @@ public final class RestoreCommand implements Callable<Integer> {
         if (dryRun) {
             NodeRestore.Totals totals = NodeRestore.verify(point, any -> true);
             out.printf(
-                    "All records can be read. A restore to node %s would abort open transactions in %d places. Nothing was written.%n",
+                    "All records can be read. A restore to node %s would write %d markers to abort open transactions. Nothing was written.%n",
                     text(all), totals.abortedTransactions());
             return;
         }
@@ -146,7 +146,7 @@ public final class RestoreCommand implements Callable<Integer> {
                 new NodeRestore.Destination(
                         self, config.storage().dirs(), config.metadata().dir(), layers));
         out.printf(
-                "Restored node %d: %d partitions with %s. Aborted open transactions in %d places.%n",
+                "Restored node %d: %d partitions with %s, and %d markers that abort open transactions.%n",
                 self, totals.partitions(), BackupListing.size(totals.bytes()), totals.abortedTransactions());
         if (all.size() > 1) {
             out.printf(

@@ -101,7 +101,11 @@ final class MirrorCommands {
                 .map(key -> key.substring(MirrorProtocol.TOPIC.length()))
                 .collect(Collectors.toSet());
         List<String> unknown = named.stream()
-                .filter(name -> own.image().topic(name).flatMap(MirrorState::of).isEmpty())
+                .filter(name -> own.image()
+                        .topic(name)
+                        .flatMap(MirrorState::of)
+                        .filter(it -> !it.isRestore())
+                        .isEmpty())
                 .toList();
         if (!unknown.isEmpty()) {
             throw new MirrorException("These topics are not mirrored: " + MirrorSteps.some(unknown)

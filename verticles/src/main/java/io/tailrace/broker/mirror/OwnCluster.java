@@ -77,7 +77,8 @@ public final class OwnCluster implements MirrorSide {
     /** The topics that a mirror has created, by name. */
     List<TopicImage> copies() {
         return image().topics().values().stream()
-                .filter(topic -> topic.configs().containsKey(MirrorState.KEY))
+                .filter(topic ->
+                        MirrorState.of(topic).filter(it -> !it.isRestore()).isPresent())
                 .sorted(Comparator.comparing(TopicImage::name))
                 .toList();
     }

@@ -62,6 +62,7 @@ public final class AdminRoutes {
 
         add("GET", "cluster", cluster::cluster);
         add("GET", "traffic", cluster::traffic);
+        add("GET", "backup", new BackupPage(ports.nodeId(), apis)::status);
         add("GET", "visitor", UserPermissions::visitor);
         add("GET", "brokers/{id}/configs", nodeConfigs::describe);
         add("PATCH", "brokers/{id}/configs", nodeConfigs::alter);

@@ -43,6 +43,7 @@ public final class Assets {
             "app.js",
             "audit.js",
             "avro.js",
+            "backup.js",
             "bytes.js",
             "charts.js",
             "columns.js",

@@ -2,12 +2,14 @@
 package io.tailrace.broker.backup.format;
 
 import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** A complete point of a backup, read from the store. */
 public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog) {
@@ -33,18 +35,18 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
         return new RestorePoint(folder, name, folder.read(name));
     }
 
-    /** The newest point at or before a time that has the topic: the last one before its deletion, if it was deleted. */
-    public static RestorePoint findWith(BackupFolder folder, String topic, long atMs) throws IOException {
+    /** The newest point at or before a time with a wanted topic of that name: the last one before its deletion, if it was deleted. */
+    public static Optional<RestorePoint> findWith(
+            BackupFolder folder, String topic, Predicate<TopicImage> wanted, long atMs) throws IOException {
         List<PointName> all =
                 folder.points().stream().filter(it -> it.timeMs() <= atMs).toList();
         for (PointName name : lastOfEachTopic(all).reversed()) {
             Catalog catalog = folder.read(name);
-            if (catalog.image().topic(topic).isPresent()) {
-                return new RestorePoint(folder, name, catalog);
+            if (catalog.image().topic(topic).filter(wanted).isPresent()) {
+                return Optional.of(new RestorePoint(folder, name, catalog));
             }
         }
-        throw new IOException("the backup " + folder.name() + " has no point with the topic " + topic
-                + (atMs == Long.MAX_VALUE ? "" : " until " + Instant.ofEpochMilli(atMs)));
+        return Optional.empty();
     }
 
     /** The points before deletions of topics, and the newest point; oldest first. */

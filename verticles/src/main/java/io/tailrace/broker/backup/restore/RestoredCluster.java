@@ -100,11 +100,19 @@ public final class RestoredCluster {
             case MetadataRecord.ClusterFormed it -> Optional.empty();
             case MetadataRecord.BrokerRegistered it -> Optional.empty();
             case MetadataRecord.BrokerLeaving it -> Optional.empty();
-            case MetadataRecord.TopicCreated it ->
-                it.name().equals(Topic.TRANSACTION_STATE_TOPIC_NAME) ? Optional.empty() : Optional.of(topic(it));
+            case MetadataRecord.TopicCreated it -> isLeftOut(it.name()) ? Optional.empty() : Optional.of(topic(it));
             case MetadataRecord.ConfigChanged it when it.target().kind() == ConfigTarget.Kind.BROKER -> settings(it);
             default -> Optional.of(record);
         };
+    }
+
+    /** A topic that was being restored itself is incomplete. */
+    private boolean isLeftOut(String topic) {
+        return topic.equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
+                || old.topic(topic)
+                        .flatMap(MirrorState::of)
+                        .filter(MirrorState::isRestore)
+                        .isPresent();
     }
 
     /** Keeps the settings for all nodes, and those of the nodes that exist again. */

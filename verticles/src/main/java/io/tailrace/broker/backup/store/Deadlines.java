@@ -49,6 +49,14 @@ public final class Deadlines implements AutoCloseable {
         }
     }
 
+    /** Waits for a time. */
+    public void pause(long ms) throws IOException {
+        await(
+                new CompletableFuture<Boolean>().completeOnTimeout(true, ms, TimeUnit.MILLISECONDS),
+                Long.MAX_VALUE,
+                "a pause");
+    }
+
     /** The failure in words for an operator. Exceptions of file systems often name only the file. */
     public static String reason(Throwable failure) {
         return switch (failure) {

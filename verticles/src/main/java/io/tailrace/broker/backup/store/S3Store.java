@@ -45,7 +45,6 @@ final class S3Store implements ObjectStore {
     /** Below the idle timeouts of servers, so that no request goes out on a connection that is being closed. */
     private static final int KEEP_ALIVE_S = 10;
 
-    private final Vertx vertx;
     private final StoreAddress.InBucket address;
     private final long timeoutMs;
     private final Path spool;
@@ -53,7 +52,6 @@ final class S3Store implements ObjectStore {
     private final Deadlines deadlines = new Deadlines();
 
     S3Store(Vertx vertx, StoreAddress.InBucket address, long timeoutMs, Path spool) {
-        this.vertx = vertx;
         this.address = address;
         this.timeoutMs = timeoutMs;
         this.spool = spool;
@@ -180,8 +178,7 @@ final class S3Store implements ObjectStore {
                     throw failed;
                 }
             }
-            long pauseMs = 1 + ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt);
-            deadlines.await(vertx.timer(pauseMs).toCompletionStage(), pauseMs + timeoutMs, "a timer");
+            deadlines.pause(ThreadLocalRandom.current().nextLong(FIRST_PAUSE_MS << attempt));
         }
     }
 

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Completes the topics that are being restored, while this node is the controller. Its thread exists only while there are some. */
+final class RestoreLoop {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreLoop.class);
+
+    private static final long RETRY_MS = 1_000;
+
+    private final BackupPorts ports;
+    private final TopicFilling filling;
+    private final BackupNodes nodes;
+    private final Consumer<Map<String, String>> publish;
+    private final AtomicBoolean isRunning = new AtomicBoolean();
+
+    /** @param publish takes the problems of the topics, by name */
+    RestoreLoop(BackupPorts ports, TopicFilling filling, BackupNodes nodes, Consumer<Map<String, String>> publish) {
+        this.ports = ports;
+        this.filling = filling;
+        this.nodes = nodes;
+        this.publish = publish;
+    }
+
+    /** Starts the work if there is any. Takes time for each topic, so not for an event loop. */
+    void look() {
+        if (!waiting().isEmpty() && isRunning.compareAndSet(false, true)) {
+            Thread.ofPlatform().name("tailrace-restore-topics").daemon().start(this::run);
+        }
+    }
+
+    private List<TopicImage> waiting() {
+        ClusterImage image = ports.metadata().image();
+        return image.controllerId() != ports.nodeId()
+                ? List.of()
+                : image.topics().values().stream()
+                        .filter(topic -> TopicSource.of(topic).isPresent())
+                        .toList();
+    }
+
+    private void run() {
+        try {
+            Map<String, String> before = Map.of();
+            for (List<TopicImage> topics = waiting(); !topics.isEmpty(); topics = waiting()) {
+                Map<String, String> problems = complete(topics);
+                // A first failure is usual, while the leaders learn of the topic.
+                publish.accept(problems.equals(before) ? problems : Map.of());
+                before = problems;
+                filling.deadlines().pause(problems.isEmpty() ? 0 : RETRY_MS);
+            }
+        } catch (IOException stopped) {
+            LOG.debug("the restore of topics goes on after the next start", stopped);
+        } finally {
+            isRunning.set(false);
+        }
+    }
+
+    private Map<String, String> complete(List<TopicImage> topics) {
+        Map<String, String> problems = new TreeMap<>();
+        for (TopicImage topic : topics) {
+            try {
+                filling.complete(topic, nodes);
+                LOG.info("topic={} is restored from the backup", topic.name());
+            } catch (IOException failed) {
+                problems.put(topic.name(), Deadlines.reason(failed));
+            }
+        }
+        return problems;
+    }
+}

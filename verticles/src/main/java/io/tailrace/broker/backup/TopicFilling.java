@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.BackupCall.FillPartitions;
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.Catalog;
+import io.tailrace.broker.backup.format.PartitionCopy;
+import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.cluster.bus.AlignMirrored;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.MirrorChange;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.record.RecordBatchView;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Brings the records of restored topics from the store into their logs. The controller's node asks the leaders until all partitions are
+ * complete, and then opens the topic for producers. Each step can be repeated. Blocks.
+ */
+record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines) {
+
+    /** A leader responds when it is done, or is fenced. */
+    private static final long FILL_TIMEOUT_MS = TimeUnit.DAYS.toMillis(1);
+
+    private static final long APPEND_TIMEOUT_MS = 30_000;
+    private static final short ACKS_ALL = -1;
+
+    /** On the controller's node: finishes the restore of a topic, or fails. */
+    void complete(TopicImage topic, BackupNodes nodes) throws IOException {
+        Map<Integer, FillPartitions> calls = new TreeMap<>();
+        for (PartitionImage partition : topic.partitions()) {
+            if (partition.leader() == PartitionImage.NO_LEADER) {
+                throw new IOException("partition " + partition.index() + " has no leader");
+            }
+            calls.computeIfAbsent(partition.leader(), node -> new FillPartitions(topic.id(), new ArrayList<>()))
+                    .partitions()
+                    .add(partition.index());
+        }
+        int lastEpoch = nodes.demand(calls, FILL_TIMEOUT_MS).values().stream()
+                .mapToInt(response -> ((BackupCall.Filled) response).lastEpoch())
+                .max()
+                .orElse(0);
+        var done = new MirrorChange.SwitchedTopic(topic.id(), 0, lastEpoch);
+        ports.submit(new ControllerRequest.ChangeMirror(new MirrorChange.Switch(List.of(done))), deadlines);
+    }
+
+    /** On a leader: appends what its logs lack. */
+    BackupCall fill(FillPartitions request) throws IOException {
+        Optional<TopicImage> topic = ports.metadata().image().topic(request.topicId());
+        TopicSource source =
+                topic.flatMap(TopicSource::of).orElseThrow(() -> new IOException("it does not know the topic yet"));
+        BackupFolder folder = folders.any(source.folder());
+        Catalog catalog = folder.read(source.point());
+        TopicImage old = catalog.image().topic(source.topicId()).orElseThrow();
+        int lastEpoch = 0;
+        for (int index : request.partitions()) {
+            PartitionCopy copy = catalog.copies().get(PartitionKey.of(old, index));
+            if (copy != null) {
+                int leaderEpoch = topic.get().partitions().get(index).leaderEpoch();
+                fill(PartitionKey.of(topic.get(), index), leaderEpoch, folder, copy);
+                lastEpoch = Math.max(
+                        lastEpoch,
+                        Math.max(copy.lastEpoch(), old.partitions().get(index).leaderEpoch()));
+            }
+        }
+        return new BackupCall.Filled(lastEpoch);
+    }
+
+    private void fill(PartitionKey partition, int leaderEpoch, BackupFolder folder, PartitionCopy copy)
+            throws IOException {
+        long present = align(partition, leaderEpoch, -1);
+        RestoredBatches.read(folder, copy, batches -> {
+            if (present == 0 && batches.getLong(0) <= copy.start()) {
+                align(partition, leaderEpoch, batches.getLong(0));
+            }
+            RecordBatchView batch = new RecordBatchView().over(batches);
+            while (batch.next()) {
+                if (batch.baseOffset() >= present) {
+                    append(partition, leaderEpoch, batches.position(batch.position()));
+                    break;
+                }
+            }
+        });
+        long end = align(partition, leaderEpoch, copy.start());
+        // An earlier attempt may have left records that the followers lack.
+        var committed =
+                new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(new ListOffsets.Part(partition, leaderEpoch, -1)));
+        if (ask(partition, committed).results().getFirst().offset() != end) {
+            throw new IOException(partition.topicPartition() + " is not replicated yet");
+        }
+    }
+
+    /** Moves the start of the log up, and returns its end. */
+    private long align(PartitionKey partition, int leaderEpoch, long start) throws IOException {
+        AlignMirrored.Result result = ask(
+                        partition,
+                        new AlignMirrored(List.of(new AlignMirrored.Part(partition, leaderEpoch, start, null))))
+                .results()
+                .getFirst();
+        require(partition, result.error());
+        return result.endOffset();
+    }
+
+    private void append(PartitionKey partition, int leaderEpoch, ByteBuffer batches) throws IOException {
+        Append append = new Append(
+                Append.Origin.MIRROR,
+                ACKS_ALL,
+                System.currentTimeMillis() + APPEND_TIMEOUT_MS,
+                List.of(new Append.Part(partition, leaderEpoch, batches.slice())));
+        require(partition, ask(partition, append).results().getFirst().error());
+    }
+
+    private <R> R ask(PartitionKey partition, LogRequest<R> request) throws IOException {
+        Future<R> reply = ports.bus().ask(ports.bus().shardOf(partition), request);
+        return deadlines.await(reply.toCompletionStage(), 2 * APPEND_TIMEOUT_MS, "the log");
+    }
+
+    private static void require(PartitionKey partition, Errors error) throws IOException {
+        if (error != Errors.NONE) {
+            throw new IOException(partition.topicPartition() + " cannot be written: " + error);
+        }
+    }
+}

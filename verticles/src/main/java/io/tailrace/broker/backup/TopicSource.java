@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import io.tailrace.broker.backup.format.PointName;
+import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.Optional;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Where the records of a topic come from while it is restored. The topic's {@link MirrorState} holds this, so the restore survives restarts, and
+ * producers are rejected until it is done.
+ *
+ * @param topicId that the topic had in the backup
+ */
+record TopicSource(String folder, PointName point, Uuid topicId) {
+
+    /** Empty unless the topic is being restored. */
+    static Optional<TopicSource> of(TopicImage topic) {
+        return MirrorState.of(topic).filter(MirrorState::isRestore).map(state -> parse(state.source()));
+    }
+
+    static TopicSource parse(String text) {
+        String[] parts = text.substring(MirrorState.BACKUP.length()).split("/", -1);
+        return new TopicSource(parts[0], PointName.parse(parts[1]).orElseThrow(), Uuid.fromString(parts[2]));
+    }
+
+    String text() {
+        return MirrorState.BACKUP + folder + "/" + point.leaf() + "/" + topicId;
+    }
+}
