@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,11 @@ import org.awaitility.core.ThrowingRunnable;
 public final class ClusterProcesses implements AutoCloseable {
 
     private static final String SECRET = "the secret of a test cluster";
+
+    /** Runs that measure name a file with the JVM flags of real nodes, such as {@code bin/jvm/broker}. */
+    private static final List<String> FLAGS = Optional.ofNullable(System.getProperty("tailrace.chaos.jvm"))
+            .map(file -> List.of("@" + file))
+            .orElse(NodeJvm.SMALL);
 
     private final Path dir;
     private final List<Place> places;
@@ -88,7 +94,7 @@ public final class ClusterProcesses implements AutoCloseable {
             config.put(settings[i], settings[i + 1]);
         }
         List<String> command = new ArrayList<>(place.prefix());
-        command.addAll(NodeJvm.tailrace(NodeJvm.SMALL));
+        command.addAll(NodeJvm.tailrace(FLAGS));
         command.add("start");
         config.forEach((key, value) -> {
             if (!value.isEmpty()) {
