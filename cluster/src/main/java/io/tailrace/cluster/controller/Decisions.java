@@ -104,7 +104,7 @@ final class Decisions {
     /** This node has begun to lead. */
     void begin(ClusterImage image, long nowMs) {
         sessions.begin(image.brokers().values(), nowMs);
-        loads.begin();
+        loads.begin(image);
         stopping.begin();
         features.begin();
     }
@@ -189,9 +189,10 @@ final class Decisions {
         ControllerReply reply = heartbeats.decide(request, nowMs, draft);
         if (reply instanceof HeartbeatTaken it && it.outcome().isOk()) {
             features.heard(request.nodeId(), request.features(), draft);
-            return request.load().isEmpty()
-                    ? it
-                    : hear(request.nodeId(), request.load().get(), it, nowMs, draft);
+            if (request.load().isPresent()) {
+                return hear(request.nodeId(), request.load().get(), it, nowMs, draft);
+            }
+            loads.heardWithoutLoad(request.nodeId());
         }
         return reply;
     }

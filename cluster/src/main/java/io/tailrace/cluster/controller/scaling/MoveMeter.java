@@ -94,7 +94,7 @@ public final class MoveMeter {
      * the way.
      */
     public Optional<Outcome> shortage(ClusterImage image) {
-        if (loads.areAwaited(image)) {
+        if (loads.areIncomplete(image)) {
             return Optional.of(Outcome.refused(
                     Errors.REQUEST_TIMED_OUT,
                     "Not all nodes have reported the sizes of their partitions yet. Try again in a few seconds."));

@@ -2,6 +2,7 @@
 package io.tailrace.cluster.controller.scaling;
 
 import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.NodeLoad;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -35,6 +36,15 @@ public final class NodeLoads {
     /** Nodes that were asked to report everything. */
     private final Set<Integer> asked = new HashSet<>();
 
+    /** Nodes that were active when this controller began, and have sent it no report since. */
+    private final Set<Integer> unheard = new HashSet<>();
+
+    /**
+     * By node: the first look that includes the partitions of unknown size that it has begun to lead; 0 until its next
+     * report.
+     */
+    private final Map<Integer, Long> awaitedLooks = new HashMap<>();
+
     private final Map<Uuid, Sizes> topics = new HashMap<>();
     private final Set<Uuid> busy = new HashSet<>();
 
@@ -54,10 +64,19 @@ public final class NodeLoads {
         return diskMaxPercent;
     }
 
-    /** This node has begun to lead, and knows nothing yet. */
-    public void begin() {
+    /** This node has begun to lead, and knows nothing yet. It plans no move until each active node has sent a heartbeat. */
+    public void begin(ClusterImage image) {
         nodes.clear();
         asked.clear();
+        unheard.clear();
+        awaitedLooks.clear();
+        for (BrokerImage broker : image.brokers().values()) {
+            if (broker.active()) {
+                unheard.add(broker.id());
+            } else {
+                awaitedLooks.put(broker.id(), 0L); // it may return to lead partitions that have no leader now
+            }
+        }
         topics.clear();
         busy.clear();
         arrivals.clear();
@@ -67,6 +86,13 @@ public final class NodeLoads {
         nodes.remove(node);
         asked.remove(node);
         arrivals.remove(node);
+        awaitedLooks.remove(node);
+    }
+
+    /** The node has sent a heartbeat without a report, as nodes of earlier releases do. */
+    public void heardWithoutLoad(int node) {
+        unheard.remove(node);
+        awaitedLooks.remove(node);
     }
 
     /** A partition is about to be copied to the node. */
@@ -81,7 +107,18 @@ public final class NodeLoads {
             return false;
         }
         asked.remove(node);
-        nodes.put(node, load);
+        unheard.remove(node);
+        NodeLoad before = nodes.put(node, load);
+        boolean hasRestarted = before != null && load.looks() < before.looks();
+        // The next look may have begun before the leaders changed.
+        awaitedLooks.replace(node, 0L, load.looks() + 2);
+        if (hasRestarted || load.looks() >= awaitedLooks.getOrDefault(node, 0L)) {
+            awaitedLooks.remove(node);
+        }
+        if (before == null && image.brokers().size() > 1) {
+            index.follow(image);
+            index.copying(node).forEach(it -> sent(node, it)); // begun by the controller before this one
+        }
         Map<TopicPartition, Long> arrived = arrivals.get(node);
         if (arrived != null) {
             arrived.values().removeIf(look -> look > 0 && look <= load.looks());
@@ -117,14 +154,29 @@ public final class NodeLoads {
         }
     }
 
-    /** Whether an active node has not reported everything yet: no move is planned before. */
+    /**
+     * Whether an active node has not reported everything yet: no move is planned before. If such a node goes away, the
+     * new leaders of its partitions have to report their sizes.
+     */
     boolean areAwaited(ClusterImage image) {
-        return image.brokers().values().stream()
-                .anyMatch(it -> it.active()
-                        && (asked.contains(it.id())
-                                || Optional.ofNullable(nodes.get(it.id()))
-                                        .filter(load -> !load.isComplete())
-                                        .isPresent()));
+        if (unheard.removeIf(node -> !isActive(node, image))) {
+            image.brokers().keySet().forEach(node -> awaitedLooks.put(node, 0L));
+        }
+        return !unheard.isEmpty()
+                || awaitedLooks.keySet().stream().anyMatch(node -> isActive(node, image))
+                || areIncomplete(image);
+    }
+
+    /** Whether an active node is in the middle of a report. */
+    boolean areIncomplete(ClusterImage image) {
+        return asked.stream().anyMatch(node -> isActive(node, image))
+                || nodes.entrySet().stream()
+                        .anyMatch(it -> !it.getValue().isComplete() && isActive(it.getKey(), image));
+    }
+
+    private static boolean isActive(int node, ClusterImage image) {
+        BrokerImage broker = image.brokers().get(node);
+        return broker != null && broker.active();
     }
 
     /** What the node has reported last; null if nothing. */

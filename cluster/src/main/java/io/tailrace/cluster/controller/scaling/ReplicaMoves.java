@@ -18,11 +18,12 @@ import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
 import io.tailrace.cluster.metadata.MetadataRecord.ConfigChanged;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
@@ -45,14 +46,14 @@ public final class ReplicaMoves {
     private final StoppingNodes stopping;
     private final int defaultFactor;
     private final boolean rebalancesLeaders;
-    private final Map<String, InternalTopic> internalTopics = new HashMap<>();
+    private final Map<String, InternalTopic> internalTopics = new TreeMap<>();
 
     private final Set<TopicPartition> own = new HashSet<>();
 
     private Map<Integer, BrokerImage> brokers = Map.of();
     private Map<String, Map<String, String>> settings = Map.of();
 
-    /** The next topic, by its number in the index; those of coordinators come in a second round. */
+    /** The next topic, by its number in the index; those of coordinators come after all numbers. */
     private int next;
 
     private boolean quiet = true;
@@ -158,18 +159,25 @@ public final class ReplicaMoves {
         }
         index.follow(image);
         ScalingNodes nodes = new ScalingNodes(image, index, loads, stopping.nodes());
-        for (int left = PARTITIONS_IN_A_STEP; left > 0 && next < 2 * index.size(); next++) {
-            TopicImage topic = index.topic(next % index.size(), draft.image()).orElse(null);
-            if (topic != null && internalTopics.containsKey(topic.name()) == (next >= index.size())) {
+        int end = index.size() + internalTopics.size();
+        for (int left = PARTITIONS_IN_A_STEP; left > 0 && next < end; next++) {
+            TopicImage topic = nextTopic(draft.image()).orElse(null);
+            if (topic != null) {
                 left -= topic.partitions().size();
                 if (!move(topic, nodes, draft)) {
                     return;
                 }
             }
         }
-        if (next >= 2 * index.size()) {
+        if (next >= end) {
             endPass(nodes, draft);
         }
+    }
+
+    private Optional<TopicImage> nextTopic(ClusterImage image) {
+        return next < index.size()
+                ? index.topic(next, image).filter(it -> !internalTopics.containsKey(it.name()))
+                : image.topic(List.copyOf(internalTopics.keySet()).get(next - index.size()));
     }
 
     /** Whether the next topic may follow: no replica of this one waits for room. */

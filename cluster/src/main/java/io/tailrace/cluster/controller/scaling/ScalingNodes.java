@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -51,46 +52,45 @@ public final class ScalingNodes {
     /** Replicas that one node copies at the same time. */
     public static final int COPIES_AT_ONCE = 10;
 
-    private final List<Integer> takers = new ArrayList<>();
+    private final Set<Integer> takers = new LinkedHashSet<>();
     private final List<Integer> joining = new ArrayList<>();
+    private final Set<Integer> away = new HashSet<>();
     private final Set<Integer> leaving = new HashSet<>();
     private final Set<Integer> lost = new HashSet<>();
-    private final Map<Integer, String> racks = new HashMap<>();
     private final Map<Integer, Integer> replicas = new HashMap<>();
+
+    /** By node, once a plan has asked: how many copies it may still begin, and the space for them. */
     private final Map<Integer, Integer> room = new HashMap<>();
+
     private final Map<Integer, Long> roomBytes = new HashMap<>();
+    private final ClusterImage image;
+    private final ReplicaIndex index;
     private final NodeLoads loads;
 
     /** @param stopping nodes that receive nothing, since they are about to stop */
     ScalingNodes(ClusterImage image, ReplicaIndex index, NodeLoads loads, Set<Integer> stopping) {
+        this.image = image;
+        this.index = index;
         this.loads = loads;
         for (BrokerImage broker : image.brokers().values()) {
             int node = broker.id();
-            racks.put(node, broker.rack().orElse(""));
             replicas.put(node, index.staying(node));
-            room.put(node, COPIES_AT_ONCE - index.copying(node).size());
-            roomBytes.put(node, loads.room(node, image));
+            Map<String, String> settings = image.configs(ConfigTarget.broker(node));
             boolean active = broker.active() && !stopping.contains(node);
-            if (isStateless(node, image)) {
+            if (settings.containsKey(STATELESS)) {
                 if (index.staying(node) > 0) {
                     leaving.add(node); // it kept replicas before
                 }
                 continue;
             }
-            switch (state(node, image)) {
+            String state = settings.getOrDefault(KEY, "");
+            if (active && state.equals(JOINING)) {
+                joining.add(node);
+            }
+            switch (state) {
                 case LEAVING -> leaving.add(node);
                 case LOST -> lost.add(node);
-                case JOINING -> {
-                    if (active) {
-                        takers.add(node);
-                        joining.add(node);
-                    }
-                }
-                default -> {
-                    if (active) {
-                        takers.add(node);
-                    }
-                }
+                default -> (active ? takers : away).add(node);
             }
         }
     }
@@ -129,8 +129,13 @@ public final class ScalingNodes {
     }
 
     /** Active nodes that may take replicas. */
-    List<Integer> takers() {
+    Set<Integer> takers() {
         return takers;
+    }
+
+    /** Nodes that will take replicas when they are back, as after a restart. */
+    Set<Integer> away() {
+        return away;
     }
 
     /** Those of the {@link #takers} that receive their share. */
@@ -156,11 +161,12 @@ public final class ScalingNodes {
 
     /** Also a node that is not registered any more. */
     boolean isLost(int node) {
-        return lost.contains(node) || !racks.containsKey(node);
+        return lost.contains(node) || !image.brokers().containsKey(node);
     }
 
     String rack(int node) {
-        return racks.getOrDefault(node, "");
+        BrokerImage broker = image.brokers().get(node);
+        return broker == null ? "" : broker.rack().orElse("");
     }
 
     int replicas(int node) {
@@ -169,7 +175,16 @@ public final class ScalingNodes {
 
     /** Whether the node may begin to copy one more replica. */
     boolean hasRoom(int node) {
-        return room.getOrDefault(node, 0) > 0;
+        return room(node) > 0;
+    }
+
+    private int room(int node) {
+        return room.computeIfAbsent(
+                node, first -> COPIES_AT_ONCE - index.copying(node).size());
+    }
+
+    private long roomBytes(int node) {
+        return roomBytes.computeIfAbsent(node, first -> loads.room(node, image));
     }
 
     /** What a new replica of the partition takes. */
@@ -179,14 +194,14 @@ public final class ScalingNodes {
 
     /** Whether the disks of the node have space for so many bytes more; always for an empty replica. */
     boolean fits(int node, long bytes) {
-        return bytes == 0 || bytes <= roomBytes.getOrDefault(node, Long.MAX_VALUE);
+        return bytes == 0 || bytes <= roomBytes(node);
     }
 
     /** What moves may still put on the disks of all nodes that take replicas. */
     long freeBytes() {
         long sum = 0;
         for (int node : takers) {
-            long free = Math.max(0, roomBytes.getOrDefault(node, Long.MAX_VALUE));
+            long free = Math.max(0, roomBytes(node));
             sum = free > Long.MAX_VALUE - sum ? Long.MAX_VALUE : sum + free;
         }
         return sum;
@@ -210,11 +225,11 @@ public final class ScalingNodes {
 
     /** A replica moves; {@code from} is {@code PartitionImage#NO_LEADER} for one that is added. */
     void moved(TopicImage topic, int partition, int from, int to) {
-        long bytes = bytes(topic, partition);
+        long free = roomBytes(to);
+        roomBytes.put(to, free == Long.MAX_VALUE ? free : free - bytes(topic, partition));
+        room.put(to, room(to) - 1);
         loads.sent(to, new TopicPartition(topic.name(), partition));
         replicas.merge(from, -1, Integer::sum);
         replicas.merge(to, 1, Integer::sum);
-        room.merge(to, -1, Integer::sum);
-        roomBytes.computeIfPresent(to, (node, free) -> free == Long.MAX_VALUE ? free : Long.valueOf(free - bytes));
     }
 }

@@ -6,6 +6,7 @@ import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -19,9 +20,27 @@ import org.apache.kafka.common.TopicPartition;
  *
  * <p>Only replicas that must move do: those on nodes that leave, and the share of a node that joins. Afterwards the nodes differ by at most one replica of the
  * topic and one preferred leader, as far as the replicas that stay allow it. A move never puts replicas into fewer racks. A partition that is being reassigned,
- * or has no leader to copy from, stays as it is; so does a replica that no disk has space for.
+ * or has no leader to copy from, stays as it is; so does a replica that no disk has space for, or that only a restarting node can take.
  */
 final class TopicMoves {
+
+    /** The replicas of a node: of this topic, which count first, and of all topics. */
+    private record Load(int ofTopic, int ofAll, int node) implements Comparable<Load> {
+
+        /** Whether both nodes are closer to each other after a replica moved from this one to the other. */
+        boolean isRelievedBy(Load taker) {
+            int difference = ofTopic - taker.ofTopic;
+            return difference >= 2 || difference == 1 && ofAll - taker.ofAll >= 2;
+        }
+
+        @Override
+        public int compareTo(Load other) {
+            if (ofTopic != other.ofTopic) {
+                return Integer.compare(ofTopic, other.ofTopic);
+            }
+            return ofAll != other.ofAll ? Integer.compare(ofAll, other.ofAll) : Integer.compare(node, other.node);
+        }
+    }
 
     private final TopicImage topic;
     private final ScalingNodes nodes;
@@ -93,7 +112,11 @@ final class TopicMoves {
         for (PartitionImage partition : topic.partitions()) {
             if (isSettled(partition)) {
                 List<Integer> target = targets.get(partition.index());
-                partition.replicas().stream().filter(this::isGone).forEach(node -> replace(node, partition, target));
+                for (int node : partition.replicas()) {
+                    if (isGone(node)) {
+                        replace(node, partition, target);
+                    }
+                }
                 add(least - target.size(), partition.index(), target);
                 while (target.size() > most && removeOne(partition, target)) {
                     continue;
@@ -158,7 +181,9 @@ final class TopicMoves {
             }
         } else if (!others.containsAll(nodes.takers())) {
             blocked = true;
-        } else if (nodes.isLeaving(node) && others.stream().anyMatch(partition.isr()::contains)) {
+        } else if (nodes.isLeaving(node)
+                && others.containsAll(nodes.away())
+                && others.stream().anyMatch(partition.isr()::contains)) {
             remove(target, node);
             shrunk = true;
         }
@@ -166,6 +191,9 @@ final class TopicMoves {
 
     /** Adds all that are missing at once, as far as there are nodes: the partition is copied in one go. */
     private void add(int missing, int partition, List<Integer> target) {
+        if (missing <= 0) {
+            return;
+        }
         List<Integer> beside = new ArrayList<>(target);
         for (int i = 0; i < missing; i++) {
             taker(beside, partition).ifPresentOrElse(beside::add, () -> blocked |= !beside.containsAll(nodes.takers()));
@@ -195,17 +223,26 @@ final class TopicMoves {
     }
 
     private Comparator<Integer> byLoad() {
-        return Comparator.<Integer>comparingInt(this::replicas)
-                .thenComparingInt(nodes::replicas)
-                .thenComparingInt(node -> node);
+        return Comparator.comparing(this::load);
+    }
+
+    private Load load(int node) {
+        return new Load(replicas(node), nodes.replicas(node), node);
     }
 
     private boolean fill(int taker) {
-        List<Integer> givers = nodes.takers().stream()
-                .filter(giver -> relieves(giver, taker))
-                .sorted(byLoad().reversed())
-                .toList();
-        for (int giver : givers) {
+        Load own = load(taker);
+        List<Load> fuller = new ArrayList<>();
+        for (int node : replicas.keySet()) {
+            Load load = load(node);
+            if (load.isRelievedBy(own) && nodes.takers().contains(node)) {
+                fuller.add(load);
+            }
+        }
+        // The fullest node nearly always has a replica to give, so the others are not sorted.
+        while (!fuller.isEmpty()) {
+            Load fullest = Collections.max(fuller);
+            int giver = fullest.node();
             Optional<PartitionImage> movable = movable(giver, taker);
             if (movable.isPresent()) {
                 if (!nodes.hasRoom(taker)) {
@@ -216,14 +253,9 @@ final class TopicMoves {
                 move(partition, targets.get(partition).indexOf(giver), taker);
                 return true;
             }
+            fuller.remove(fullest);
         }
         return false;
-    }
-
-    /** Whether both nodes are closer to each other after a replica moved from one to the other. */
-    private boolean relieves(int giver, int taker) {
-        int difference = replicas(giver) - replicas(taker);
-        return difference >= 2 || difference == 1 && nodes.replicas(giver) - nodes.replicas(taker) >= 2;
     }
 
     /** A partition that can move from one node to another; one that prefers the giver as leader if the taker has too few of these. */

@@ -21,11 +21,22 @@ class LargeClusterTest {
     private static final int PER_TOPIC = Integer.getInteger("tailrace.partitions.per.topic", 50);
     private static final int REPLICAS = 3;
 
+    /** The first move of a JVM also loads and compiles the code, so large runs begin with a smaller cluster. */
+    private static final int WARM_UP_PARTITIONS = 50_000;
+
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     @Test
     void oneNodeMoreReceivesItsShareAndNothingElseMoves() {
-        ScaledCluster cluster = cluster(PARTITIONS);
+        if (PARTITIONS > WARM_UP_PARTITIONS) {
+            addNode(WARM_UP_PARTITIONS);
+        }
+        addNode(PARTITIONS);
+    }
+
+    private static void addNode(int partitions) {
+        ScaledCluster cluster = cluster(partitions);
+        int share = partitions * REPLICAS / (NODES + 1);
         long heap = usedHeap();
         cluster.harness.cpuNs = 0;
         cluster.harness.longestNs = 0;
@@ -38,23 +49,19 @@ class LargeClusterTest {
                 Locale.ROOT,
                 "scaling: %d partitions on %d nodes, one node more: %d copies (least %d), %d ms of CPU, longest step"
                         + " %.1f ms, %d MB more heap%n",
-                PARTITIONS,
+                partitions,
                 NODES,
                 cluster.copies.size(),
-                share(),
+                share,
                 cluster.harness.cpuNs / 1_000_000,
                 cluster.harness.longestNs / 1e6,
                 (usedHeap() - heap) >> 20);
-        assertThat(cluster.copies.size()).isBetween(share(), (int) (1.05 * share()));
+        assertThat(cluster.copies.size()).isBetween(share, (int) (1.05 * share));
     }
 
     @Test
     void aTickOfABalancedClusterCostsTheSameAsWithFewPartitions() {
         assertThat(perTick(cluster(PARTITIONS))).isLessThanOrEqualTo(2 * perTick(cluster(PARTITIONS / 5)));
-    }
-
-    private static int share() {
-        return PARTITIONS * REPLICAS / (NODES + 1);
     }
 
     private static ScaledCluster cluster(int partitions) {

@@ -345,6 +345,32 @@ class ReplicaMovesTest {
         assertThat(running).isEmpty();
     }
 
+    @Test
+    void aLeavingNodeKeepsItsReplicasWhileTheOnlyNodeForThemRestarts() {
+        cluster.join(2, 3);
+        cluster.harness.created("a", 6, 2);
+        cluster.settle();
+        cluster.silent.add(2);
+        cluster.pass(10_000);
+
+        cluster.leave(3);
+        cluster.pass(10_000);
+        assertThat(cluster.harness.published().topic("a").orElseThrow().partitions())
+                .filteredOn(it -> !it.replicas().contains(2))
+                .isNotEmpty()
+                .allSatisfy(it -> assertThat(it.isr()).containsExactlyInAnyOrder(1, 3));
+
+        cluster.silent.clear();
+        cluster.settle();
+        assertThat(cluster.shares(false, 1, 2)).containsExactly(List.of(6, 6));
+    }
+
+    /** In these, a new controller once filled disks beyond their limit, because it knew too little of their load. */
+    @Test
+    void aNewControllerKeepsDisksBelowTheirLimit() {
+        List.of(47, 75, 119).forEach(seed -> new ScalingHistory(seed).run());
+    }
+
     /** Nodes join, leave, die and return in random order. Then nothing moves twice, and every partition has its replicas on nodes that stay. */
     @Test
     void everyHistoryEndsWithAllReplicasWhereTheyBelong() {

@@ -89,6 +89,7 @@ final class ScaledCluster {
     private long term = 1;
     private long starts;
     private final Set<TopicPartition> behind = new LinkedHashSet<>();
+    private final Map<TopicPartition, List<Integer>> complete = new HashMap<>();
     private ClusterImage seen = ClusterImage.empty("");
 
     void join(int... nodes) {
@@ -106,6 +107,9 @@ final class ScaledCluster {
         var reply = (ControllerReply.BrokerRegistered) harness.ask(new RegisterBroker(
                 node, new Uuid(starts, node), plain.clusterId(), plain.endpoints(), plain.rack(), -1, features));
         harness.ask(new FenceBroker(node, reply.brokerEpoch(), false));
+        if (!disks.isEmpty()) {
+            beat(harness.broker(node), false); // a real node becomes active by a heartbeat, which has its load
+        }
     }
 
     ControllerReply scaling(String target, String state) {
@@ -154,7 +158,7 @@ final class ScaledCluster {
     void tick() {
         harness.nowMs += TICK_MS;
         for (BrokerImage broker : List.copyOf(harness.published().brokers().values())) {
-            if (!silent.contains(broker.id()) && (broker.id() != ControllerHarness.NODE || !disks.isEmpty())) {
+            if (!silent.contains(broker.id())) {
                 beat(broker, false);
             }
         }
@@ -196,12 +200,20 @@ final class ScaledCluster {
         return new NodeLoad(++looks, used, disk - used, true, true, led, copying);
     }
 
+    /** A replica that has caught up keeps its data when it is out of sync again. */
     long usedBytes(int node) {
-        return harness.published().topics().values().stream()
-                        .flatMap(it -> it.partitions().stream())
-                        .filter(it -> it.isr().contains(node))
-                        .count()
-                * partitionBytes;
+        long replicas = 0;
+        for (TopicImage topic : harness.published().topics().values()) {
+            for (PartitionImage it : topic.partitions()) {
+                if (it.replicas().contains(node)
+                        && (!it.addingReplicas().contains(node)
+                                || complete.getOrDefault(new TopicPartition(topic.name(), it.index()), List.of())
+                                        .contains(node))) {
+                    replicas++;
+                }
+            }
+        }
+        return replicas * partitionBytes;
     }
 
     /** Every replica that may do so comes into sync; whether there was any. */
@@ -224,6 +236,7 @@ final class ScaledCluster {
             if (now.leader() != PartitionImage.NO_LEADER && !now.isr().containsAll(isr) && left-- > 0) {
                 isr.stream().filter(it -> !now.isr().contains(it)).forEach(it -> copies.add(name + " to " + it));
                 any = true;
+                complete.put(name, isr);
                 alter(harness.published().topic(name.topic()).orElseThrow().id(), now, isr);
             }
         }

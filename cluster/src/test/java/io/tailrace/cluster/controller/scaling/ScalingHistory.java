@@ -10,26 +10,32 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** One random history of nodes that join, leave, die and return; repeated by its seed. */
+/** One random history of nodes that join, leave, die and return; repeated by its seed. In every fourth, the disks are small. */
 final class ScalingHistory {
 
     private static final int STEPS = 25;
     private static final int NODES_MOST = 9;
+    private static final long PARTITION_BYTES = 1_000_000;
 
     private final int seed;
     private final Random random;
     private final ScaledCluster cluster = new ScaledCluster();
+    private final boolean hasSmallDisks;
     private int nodes = 1;
     private int topics;
 
     ScalingHistory(int seed) {
         this.seed = seed;
         this.random = new Random(seed);
+        this.hasSmallDisks = seed % 4 == 3;
         int racks = random.nextInt(5);
         cluster.rack = node -> racks == 0 ? Optional.empty() : Optional.of("rack " + node % racks);
     }
 
     void run() {
+        if (hasSmallDisks) {
+            fillDisks();
+        }
         for (int step = 0; step < STEPS; step++) {
             change();
             for (int ticks = random.nextInt(6); ticks > 0; ticks--) {
@@ -37,6 +43,7 @@ final class ScalingHistory {
                 if (random.nextBoolean()) {
                     cluster.catchUp();
                 }
+                assertDisksBelowLimit();
             }
         }
         cluster.silent.clear();
@@ -51,6 +58,32 @@ final class ScalingHistory {
         assertThat(cluster.copies)
                 .as("seed %d: replicas that moved away and back", seed)
                 .doesNotHaveDuplicates();
+        assertDisksBelowLimit();
+        if (!hasSmallDisks) {
+            assertAllPlaced();
+        }
+    }
+
+    /** Three nodes have all 24 partitions; the disks of later nodes take 1 to 25. No topic is created afterwards. */
+    private void fillDisks() {
+        for (int node = 1; node <= NODES_MOST + 1; node++) {
+            cluster.disks.put(node, (node <= 3 ? 30 : 2 + random.nextInt(29)) * PARTITION_BYTES);
+        }
+        nodes = 3;
+        cluster.join(2, 3);
+        cluster.partitionBytes = PARTITION_BYTES;
+        cluster.harness.created("a", 17, 3);
+        cluster.harness.created("b", 7, 3);
+        cluster.settle();
+    }
+
+    private void assertDisksBelowLimit() {
+        cluster.disks.forEach((node, bytes) -> assertThat(cluster.usedBytes(node))
+                .as("seed %d: bytes on node %d", seed, node)
+                .isLessThanOrEqualTo(bytes * 85 / 100));
+    }
+
+    private void assertAllPlaced() {
         ClusterImage image = cluster.harness.published();
         long staying = image.brokers().keySet().stream()
                 .filter(it -> ScalingNodes.isStaying(it, image))
@@ -91,6 +124,9 @@ final class ScalingHistory {
             case 6 -> cluster.changeController();
             case 7 -> cluster.joinStateless(1_000 + random.nextInt(3));
             default -> {
+                if (hasSmallDisks) {
+                    return;
+                }
                 int factor = 1 + random.nextInt(Math.min(3, nodes));
                 topics++;
                 cluster.harness.ask(ControllerHarness.create(
