@@ -6,6 +6,7 @@ import { badge, button, copy, scrolls } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { count, duration, minute, plural, short, size } from './format.js';
 import { whyBehind } from './groups.js';
+import { mirrorCard } from './mirror.js';
 import { may, mayCreateTopics } from './permissions.js';
 
 /** By state of a node that takes part in scaling. */
@@ -27,7 +28,7 @@ export async function overview(page) {
   let traffic = null;
   let found = null;
   let groups = null;
-  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, late, nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
+  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
 
   function draw() {
     refresh(tiles,

@@ -124,13 +124,15 @@ public final class NodeMirror implements MirrorConfigsApi.Mirror {
 
     @Override
     public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
-        Future<DescribeConfigsResponseData> described =
-                request.resources().getFirst().resourceName().equals(MirrorStatus.PROBLEMS)
-                        ? onContext(() ->
-                                Future.succeededFuture(MirrorConfigsApi.described(request, Outcome.ok(), problems())))
-                        : atController(request, DESCRIBE_VERSION, isFromNode, () -> new MirrorStatus(own)
-                                .rows(rounds())
-                                .map(rows -> MirrorConfigsApi.described(request, Outcome.ok(), rows)));
+        Supplier<Future<DescribeConfigsResponseData>> status = () -> new MirrorStatus(own).rows(rounds()).map(rows -> MirrorConfigsApi.described(request, Outcome.ok(), rows));
+        Future<DescribeConfigsResponseData> described;
+        if (request.resources().getFirst().resourceName().equals(MirrorStatus.PROBLEMS)) {
+            described = onContext(() -> Future.succeededFuture(MirrorConfigsApi.described(request, Outcome.ok(), problems())));
+        } else if (MirrorSettings.of(own.image()).isEmpty()) {
+            described = onContext(status); // every open console asks
+        } else {
+            described = atController(request, DESCRIBE_VERSION, isFromNode, status);
+        }
         return described.otherwise(failure -> MirrorConfigsApi.described(request, refusal(failure), List.of()));
     }
 

@@ -66,6 +66,7 @@ public final class AdminRoutes {
         add("GET", "visitor", UserPermissions::visitor);
         add("GET", "brokers/{id}/configs", nodeConfigs::describe);
         add("PATCH", "brokers/{id}/configs", nodeConfigs::alter);
+        add("GET", "mirror", new MirrorPage(apis)::describe);
         add("GET", "scale", removal::progress);
         addPatient("scale", removal::scale);
         addPatient("drain", removal::drainThis);

@@ -64,6 +64,7 @@ public final class Assets {
             "icon.svg",
             "lists.js",
             "live.js",
+            "mirror.js",
             "moves.js",
             "msgpack.js",
             "overview.js",
