@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import java.net.URI;
-import java.io.InputStream;
 import static io.tailrace.broker.mirror.MirrorClients.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +10,8 @@ import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.FreePorts;
 import io.tailrace.broker.access.Certificates;
 import io.tailrace.protocol.record.RecordBatchView;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,9 +163,13 @@ abstract class MirrorCases {
         eventually(() -> assertThat(target.read(partition)).hasSize(255).isEqualTo(source.read(partition)));
         assertSameBatches(partition);
         eventually(() -> {
-            try (InputStream metrics = URI.create(node.web() + "metrics").toURL().openStream()) {
+            try (InputStream metrics =
+                    URI.create(node.web() + "metrics").toURL().openStream()) {
                 assertThat(new String(metrics.readAllBytes(), UTF_8))
-                        .contains("tailrace_mirror_partitions 1.0", "tailrace_mirror_partitions_failing 0.0", "tailrace_mirror_lag_records 0.0")
+                        .contains(
+                                "tailrace_mirror_partitions 1.0",
+                                "tailrace_mirror_partitions_failing 0.0",
+                                "tailrace_mirror_lag_records 0.0")
                         .containsPattern("tailrace_mirror_copied_bytes_total [1-9]");
             }
         });

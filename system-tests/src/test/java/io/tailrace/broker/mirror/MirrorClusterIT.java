@@ -1,33 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.clients.admin.RecordsToDelete;
-import io.tailrace.broker.ClusterProcesses;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import java.nio.file.Path;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.tailrace.broker.BrokerFixture;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
-import io.tailrace.broker.FreePorts;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static io.tailrace.broker.mirror.MirrorClients.eventually;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.ScramMechanism;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes mirror a source while both sides fail. */
 final class MirrorClusterIT {
@@ -36,7 +27,9 @@ final class MirrorClusterIT {
     @TempDir
     Path dir;
 
-    private final List<TopicPartition> partitions = IntStream.range(0, PARTITIONS).mapToObj(index -> new TopicPartition("orders", index)).toList();
+    private final List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
+            .mapToObj(index -> new TopicPartition("orders", index))
+            .toList();
     private String listener;
     private BrokerFixture old;
 
@@ -57,24 +50,38 @@ final class MirrorClusterIT {
             }
             source.topic("orders", PARTITIONS);
             write(source, "first");
-            source.admin.deleteRecords(Map.of(partitions.getFirst(), RecordsToDelete.beforeOffset(50))).all().get();
+            source.admin
+                    .deleteRecords(Map.of(partitions.getFirst(), RecordsToDelete.beforeOffset(50)))
+                    .all()
+                    .get();
             source.commit("readers", partitions.getFirst(), 77);
             old.close();
             copy(dir.resolve("source"), dir.resolve("behind"));
             startSource("source");
             write(source, "lost");
-            nodes.eventually(() -> assertThat(target.admin.describeCluster().nodes().get()).hasSize(3));
-            nodes.eventually(() -> assertThat(target.admin.describeMetadataQuorum().quorumInfo().get().voters()).hasSize(3));
+            nodes.eventually(() ->
+                    assertThat(target.admin.describeCluster().nodes().get()).hasSize(3));
+            nodes.eventually(() -> assertThat(target.admin
+                            .describeMetadataQuorum()
+                            .quorumInfo()
+                            .get()
+                            .voters())
+                    .hasSize(3));
             nodes.eventually(() -> target.mirror(source.address));
             awaitEqualReplicas(nodes, source, "source");
 
             // The killed node keeps the records that the source loses next, and learns of that as a follower.
-            int killed = ClusterProcesses.describe(target.admin, "orders").partitions().getFirst().leader().id();
+            int killed = ClusterProcesses.describe(target.admin, "orders")
+                    .partitions()
+                    .getFirst()
+                    .leader()
+                    .id();
             nodes.kill(killed);
             write(source, "lost too");
             target.awaitCopy("orders");
 
-            // As an unclean election: a replica that is behind leads in a higher epoch, and has written before the mirror finds it.
+            // As an unclean election: a replica that is behind leads in a higher epoch, and has written before the
+            // mirror finds it.
             old.close();
             String address = listener;
             listener = "PLAINTEXT://127.0.0.1:" + FreePorts.one();
@@ -95,7 +102,9 @@ final class MirrorClusterIT {
             write(target, "here");
             assertThat(target.committed("readers")).isEqualTo(source.committed("readers"));
             for (TopicPartition partition : partitions) {
-                assertThat(target.read(partition)).containsAll(source.read(partition)).endsWith("399=here99");
+                assertThat(target.read(partition))
+                        .containsAll(source.read(partition))
+                        .endsWith("399=here99");
             }
         }
     }
@@ -103,7 +112,8 @@ final class MirrorClusterIT {
     /** As after a crash, so that each start has a higher leader epoch. */
     private void startSource(String folder) throws IOException {
         try (Stream<Path> files = Files.walk(Files.createDirectories(dir.resolve(folder)))) {
-            for (Path marker : files.filter(it -> it.endsWith("clean-shutdown.epoch")).toList()) {
+            for (Path marker :
+                    files.filter(it -> it.endsWith("clean-shutdown.epoch")).toList()) {
                 Files.delete(marker);
             }
         }

@@ -1,36 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import java.util.Map;
-import org.junit.jupiter.api.Tag;
-import java.util.stream.IntStream;
-import io.tailrace.broker.conversation.KafkaProcess;
-import io.tailrace.broker.FreePorts;
-import org.junit.jupiter.api.io.TempDir;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.TopicPartition;
-import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import java.util.concurrent.Executors;
-import org.apache.kafka.common.serialization.StringSerializer;
-import java.util.List;
-import io.tailrace.broker.ClusterProcesses;
-import java.util.concurrent.ExecutorService;
-import java.time.Duration;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import static io.tailrace.broker.mirror.MirrorClients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.FreePorts;
+import io.tailrace.broker.conversation.KafkaProcess;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Switches from Apache Kafka to three nodes while a stock producer and a group run. They keep their address, and are not restarted. Prints the pauses: {@code
@@ -52,10 +52,16 @@ final class MirrorCutoverIT {
         int direct = FreePorts.inARow(3);
         try (OldAddress old = new OldAddress();
                 KafkaProcess kafka = KafkaProcess.start(
-                        dir.resolve("kafka"), direct, direct + 1,
-                        "listeners", "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d,CLIENTS://127.0.0.1:%d".formatted(direct, direct + 1, direct + 2),
-                        "advertised.listeners", "PLAINTEXT://127.0.0.1:" + direct + ",CLIENTS://" + old.address(),
-                        "listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENTS:PLAINTEXT");
+                        dir.resolve("kafka"),
+                        direct,
+                        direct + 1,
+                        "listeners",
+                        "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d,CLIENTS://127.0.0.1:%d"
+                                .formatted(direct, direct + 1, direct + 2),
+                        "advertised.listeners",
+                        "PLAINTEXT://127.0.0.1:" + direct + ",CLIENTS://" + old.address(),
+                        "listener.security.protocol.map",
+                        "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENTS:PLAINTEXT");
                 ClusterProcesses nodes = new ClusterProcesses(dir, 3);
                 MirrorClients source = new MirrorClients("127.0.0.1:" + kafka.port());
                 MirrorClients target = new MirrorClients(nodes.bootstrap());
@@ -63,7 +69,8 @@ final class MirrorCutoverIT {
             for (int node = 1; node <= 3; node++) {
                 nodes.start(node, "group.initial.rebalance.delay.ms", "0");
             }
-            nodes.eventually(() -> assertThat(target.admin.describeCluster().nodes().get()).hasSize(3));
+            nodes.eventually(() ->
+                    assertThat(target.admin.describeCluster().nodes().get()).hasSize(3));
             for (int round = 0; round < CUTOVERS; round++) {
                 String topic = "load-" + round;
                 source.topic(topic, PARTITIONS);
@@ -86,13 +93,20 @@ final class MirrorCutoverIT {
                     eventually(() -> assertThat(traffic.seen).hasSize(traffic.sent));
                     System.out.printf(
                             "cutover %d: command %d ms, producer paused %d ms, consumer paused %d ms, %d records, %d uncommitted ones read again%n",
-                            round, commandMs, traffic.acknowledged.longestMs(), traffic.polled.longestMs(), traffic.sent, traffic.repeated);
+                            round,
+                            commandMs,
+                            traffic.acknowledged.longestMs(),
+                            traffic.polled.longestMs(),
+                            traffic.sent,
+                            traffic.repeated);
                 } finally {
                     traffic.writes = false;
                     traffic.reads = false;
                 }
                 reading.get();
-                assertThat(traffic.repeated).as("only the last poll lacks its commit").isLessThanOrEqualTo(RECORDS_PER_POLL);
+                assertThat(traffic.repeated)
+                        .as("only the last poll lacks its commit")
+                        .isLessThanOrEqualTo(RECORDS_PER_POLL);
                 assertComplete(topic, traffic.sent, source, target);
             }
         }
@@ -101,7 +115,9 @@ final class MirrorCutoverIT {
     private static void assertComplete(String topic, int sent, MirrorClients source, MirrorClients target) {
         for (int index = 0; index < PARTITIONS; index++) {
             TopicPartition partition = new TopicPartition(topic, index);
-            List<String> expected = IntStream.iterate(index, it -> it < sent, it -> it + PARTITIONS).mapToObj(it -> it / PARTITIONS + "=" + it).toList();
+            List<String> expected = IntStream.iterate(index, it -> it < sent, it -> it + PARTITIONS)
+                    .mapToObj(it -> it / PARTITIONS + "=" + it)
+                    .toList();
             assertThat(target.read(partition)).isEqualTo(expected);
             assertThat(expected).startsWith(source.read(partition).toArray(String[]::new));
         }
@@ -147,9 +163,12 @@ final class MirrorCutoverIT {
         }
 
         void write() {
-            try (KafkaProducer<String, String> producer = new KafkaProducer<>(Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer())) {
+            try (KafkaProducer<String, String> producer = new KafkaProducer<>(
+                    Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer())) {
                 for (int number = 0; writes; sent = ++number) {
-                    var unused = producer.send(new ProducerRecord<>(topic, number % PARTITIONS, null, Integer.toString(number)), (stored, failure) -> acknowledged.event());
+                    var unused = producer.send(
+                            new ProducerRecord<>(topic, number % PARTITIONS, null, Integer.toString(number)),
+                            (stored, failure) -> acknowledged.event());
                     LockSupport.parkNanos(1_000_000);
                 }
             }
@@ -157,8 +176,18 @@ final class MirrorCutoverIT {
 
         void read() {
             Map<String, Object> config = Map.of(
-                    "bootstrap.servers", address, "group.id", topic, "enable.auto.commit", false, "auto.offset.reset", "earliest", "max.poll.records", RECORDS_PER_POLL);
-            try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+                    "bootstrap.servers",
+                    address,
+                    "group.id",
+                    topic,
+                    "enable.auto.commit",
+                    false,
+                    "auto.offset.reset",
+                    "earliest",
+                    "max.poll.records",
+                    RECORDS_PER_POLL);
+            try (KafkaConsumer<String, String> consumer =
+                    new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
                 consumer.subscribe(List.of(topic));
                 int again = 0;
                 while (reads) {

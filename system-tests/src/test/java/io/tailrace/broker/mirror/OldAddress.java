@@ -3,12 +3,12 @@ package io.tailrace.broker.mirror;
 
 import io.tailrace.broker.FreePorts;
 import java.io.IOException;
-import java.util.HashSet;
-import java.net.ServerSocket;
-import java.util.Set;
-import java.util.List;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
 /** The address that clients know. It leads to one broker, to none, and then to another. */
 final class OldAddress implements AutoCloseable {

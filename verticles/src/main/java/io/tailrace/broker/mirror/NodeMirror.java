@@ -124,10 +124,13 @@ public final class NodeMirror implements MirrorConfigsApi.Mirror {
 
     @Override
     public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
-        Supplier<Future<DescribeConfigsResponseData>> status = () -> new MirrorStatus(own).rows(rounds()).map(rows -> MirrorConfigsApi.described(request, Outcome.ok(), rows));
+        Supplier<Future<DescribeConfigsResponseData>> status = () -> new MirrorStatus(own)
+                .rows(rounds())
+                .map(rows -> MirrorConfigsApi.described(request, Outcome.ok(), rows));
         Future<DescribeConfigsResponseData> described;
         if (request.resources().getFirst().resourceName().equals(MirrorStatus.PROBLEMS)) {
-            described = onContext(() -> Future.succeededFuture(MirrorConfigsApi.described(request, Outcome.ok(), problems())));
+            described = onContext(
+                    () -> Future.succeededFuture(MirrorConfigsApi.described(request, Outcome.ok(), problems())));
         } else if (MirrorSettings.of(own.image()).isEmpty()) {
             described = onContext(status); // every open console asks
         } else {

@@ -1,31 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.admin;
 
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import io.vertx.core.Future;
 import io.tailrace.protocol.mirror.MirrorProtocol;
-import io.vertx.core.json.JsonObject;
-import java.util.Comparator;
-import java.util.Objects;
-import java.util.List;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
 /** The state of the mirror of another cluster. Topics that need attention come first. */
 record MirrorPage(KafkaApis apis) {
-    private static final Comparator<JsonObject> BY_URGENCY = Comparator.comparing((JsonObject it) -> it.getString("problem") == null)
+    private static final Comparator<JsonObject> BY_URGENCY = Comparator.comparing(
+                    (JsonObject it) -> it.getString("problem") == null)
             .thenComparing(it -> it.getString("state").equals("switched"))
             .thenComparing(it -> -Objects.requireNonNullElse(it.getLong("lag"), 0L));
 
     Future<JsonObject> describe(AdminCall call) {
         Page page = Page.of(call);
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
-                .setResources(List.of(new DescribeConfigsResource().setResourceType(MirrorProtocol.RESOURCE_TYPE).setResourceName(MirrorProtocol.STATUS)));
-        return apis.ask(call.visitor(), 4, request, DescribeConfigsResponseData.class).map(response -> json(response.results().getFirst(), page));
+                .setResources(List.of(new DescribeConfigsResource()
+                        .setResourceType(MirrorProtocol.RESOURCE_TYPE)
+                        .setResourceName(MirrorProtocol.STATUS)));
+        return apis.ask(call.visitor(), 4, request, DescribeConfigsResponseData.class)
+                .map(response -> json(response.results().getFirst(), page));
     }
 
     private static JsonObject json(DescribeConfigsResult status, Page page) {
@@ -35,7 +39,9 @@ record MirrorPage(KafkaApis apis) {
         List<JsonObject> topics = new ArrayList<>();
         for (DescribeConfigsResourceResult row : status.configs()) {
             if (row.name().startsWith(MirrorProtocol.TOPIC)) {
-                topics.add(topic(row.name().substring(MirrorProtocol.TOPIC.length()), row.value().split(MirrorProtocol.SEPARATOR, -1)));
+                topics.add(topic(
+                        row.name().substring(MirrorProtocol.TOPIC.length()),
+                        row.value().split(MirrorProtocol.SEPARATOR, -1)));
             } else if (row.name().equals(MirrorProtocol.NOTE)) {
                 notes.add(row.value());
             } else if (row.name().equals(MirrorProtocol.SOURCE)) {
@@ -43,8 +49,13 @@ record MirrorPage(KafkaApis apis) {
             }
         }
         topics.sort(BY_URGENCY);
-        long switched = topics.stream().filter(it -> it.getString("state").equals("switched")).count();
-        return page.json(topics, topic -> topic).put("source", source).put("switched", switched).put("notes", notes);
+        long switched = topics.stream()
+                .filter(it -> it.getString("state").equals("switched"))
+                .count();
+        return page.json(topics, topic -> topic)
+                .put("source", source)
+                .put("switched", switched)
+                .put("notes", notes);
     }
 
     private static JsonObject topic(String name, String[] fields) {
