@@ -13,11 +13,8 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -311,14 +308,7 @@ abstract class MirrorCases {
         TopicPartition partition = source.topic("secure", 1);
         source.write(partition, "v", 3);
         user("mover");
-        byte[] certificate = KeyStore.getInstance(identity.toFile(), Certificates.PASSWORD.toCharArray())
-                .getCertificate("source")
-                .getEncoded();
-        String ca = Files.writeString(
-                        dir.resolve("ca.pem"),
-                        "-----BEGIN CERTIFICATE-----\n"
-                                + Base64.getMimeEncoder().encodeToString(certificate) + "\n-----END CERTIFICATE-----\n")
-                .toString();
+        String ca = MirrorClients.certificateOf(identity, "source").toString();
         String secure = "127.0.0.1:" + securePort;
         assertThat(target.rejected(secure, "--source-ca", ca, "--source-login", "mover:wrong-" + PASSWORD))
                 .contains("Cannot use the source")

@@ -4,14 +4,17 @@ package io.tailrace.broker.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.access.Certificates;
 import io.tailrace.broker.command.TypedLine;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -184,6 +187,16 @@ final class MirrorClients implements AutoCloseable {
             }
         }
         return batches;
+    }
+
+    /** Writes the certificate of a key store as PEM, beside it. */
+    static Path certificateOf(Path identity, String alias) throws Exception {
+        KeyStore store = KeyStore.getInstance(identity.toFile(), Certificates.PASSWORD.toCharArray());
+        String text = Base64.getMimeEncoder()
+                .encodeToString(store.getCertificate(alias).getEncoded());
+        return Files.writeString(
+                identity.resolveSibling(alias + "-ca.pem"),
+                "-----BEGIN CERTIFICATE-----\n" + text + "\n-----END CERTIFICATE-----\n");
     }
 
     private Map<String, Object> config(String... settings) {
