@@ -37,7 +37,7 @@ final class BoundedPattern {
 
         CountedText(String text) {
             this.text = text;
-            this.readsLeft = 10_000 + 1_000L * text.length();
+            this.readsLeft = 10_000 + 200L * text.length();
         }
 
         @Override

@@ -28,7 +28,7 @@ final class JsonOutput {
     /** Starts an object or array with its bracket. */
     void open(char bracket) {
         if (++depth > JsonText.MAX_DEPTH) {
-            throw new InvalidDataException("the data is nested deeper than " + JsonText.MAX_DEPTH + " levels");
+            throw tooDeep();
         }
         next().append(bracket);
         needsComma = false;
@@ -130,6 +130,10 @@ final class JsonOutput {
         if (characters > maxLength - text.length()) {
             throw tooLong(maxLength);
         }
+    }
+
+    static InvalidDataException tooDeep() {
+        return new InvalidDataException("the data is nested deeper than " + JsonText.MAX_DEPTH + " levels");
     }
 
     static InvalidDataException tooLong(int maxLength) {

@@ -20,9 +20,16 @@ import java.util.Map;
 /** Converts JSON to a Protobuf message. A field may have the name of the schema or its JSON name. */
 final class JsonToProtobuf {
 
+    private final ProtobufBudget budget = new ProtobufBudget(ParsedSchema.MAX_JSON_LENGTH);
+
     private JsonToProtobuf() {}
 
-    static Message message(Descriptor type, JsonNode json) {
+    static byte[] encode(Descriptor type, JsonNode json) {
+        return new JsonToProtobuf().message(type, json).toByteArray();
+    }
+
+    private Message message(Descriptor type, JsonNode json) {
+        budget.addMessage(type);
         String builtIn = BuiltInImports.nameOf(type);
         return switch (builtIn) {
             case "google.protobuf.Struct", "google.protobuf.ListValue" -> withField(type, 1, json);
@@ -82,13 +89,13 @@ final class JsonToProtobuf {
         return message.buildPartial();
     }
 
-    private static Message withField(Descriptor type, int number, JsonNode json) {
+    private Message withField(Descriptor type, int number, JsonNode json) {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         set(message, type.findFieldByNumber(number), json);
         return message.buildPartial();
     }
 
-    private static Message object(Descriptor type, JsonNode json) {
+    private Message object(Descriptor type, JsonNode json) {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         for (Map.Entry<String, JsonNode> given :
                 JsonText.expect(json.isObject(), "an object", json).properties()) {
@@ -130,7 +137,7 @@ final class JsonToProtobuf {
                 };
     }
 
-    private static void set(DynamicMessage.Builder message, FieldDescriptor field, JsonNode json) {
+    private void set(DynamicMessage.Builder message, FieldDescriptor field, JsonNode json) {
         OneofDescriptor oneof = field.getRealContainingOneof();
         if (oneof != null && message.hasOneof(oneof)) {
             throw new InvalidDataException("the oneof '" + oneof.getName() + "' already has the field '"
@@ -155,7 +162,7 @@ final class JsonToProtobuf {
         }
     }
 
-    private static Message entry(Descriptor type, String key, JsonNode json) {
+    private Message entry(Descriptor type, String key, JsonNode json) {
         FieldDescriptor keyField = type.findFieldByNumber(1);
         boolean isBool = keyField.getType() == FieldDescriptor.Type.BOOL && (key.equals("true") || key.equals("false"));
         try {
@@ -168,7 +175,7 @@ final class JsonToProtobuf {
         }
     }
 
-    private static Object value(FieldDescriptor field, JsonNode json) {
+    private Object value(FieldDescriptor field, JsonNode json) {
         boolean signed = !ProtobufToJson.isUnsigned(field);
         return switch (field.getJavaType()) {
             case INT -> (int) JsonText.integer(json, Integer.SIZE, signed);

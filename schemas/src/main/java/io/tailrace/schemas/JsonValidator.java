@@ -19,6 +19,7 @@ import java.util.Locale;
 /** Validates values with networknt's validator, within a work limit. The validator sees only local references and may load nothing. */
 final class JsonValidator {
 
+    private static final int MAX_ERRORS = 20;
     private static final SchemaRegistry LIBRARY = SchemaRegistry.withDefaultDialect(
             SpecificationVersion.DRAFT_2020_12, library -> library.schemaCacheEnabled(false)
                     .schemaLoader(loader -> loader.allow(location -> false))
@@ -48,6 +49,16 @@ final class JsonValidator {
                 throw tooComplex();
             }
             super.evaluationPathAddLast(keyword);
+        }
+
+        /** The validator calls this for each schema that it applies. A large record could otherwise collect a million errors. */
+        @Override
+        public List<Error> getErrors() {
+            List<Error> errors = super.getErrors();
+            if (errors.size() > MAX_ERRORS) {
+                errors.subList(MAX_ERRORS, errors.size()).clear();
+            }
+            return errors;
         }
     }
 

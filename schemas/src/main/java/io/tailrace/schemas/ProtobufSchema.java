@@ -120,7 +120,6 @@ final class ProtobufSchema implements ParsedSchema {
 
     @Override
     public byte[] fromJson(String json, List<Integer> messageIndex) {
-        return JsonToProtobuf.message(message(messageIndex), JsonText.readData(json))
-                .toByteArray();
+        return JsonToProtobuf.encode(message(messageIndex), JsonText.readData(json));
     }
 }

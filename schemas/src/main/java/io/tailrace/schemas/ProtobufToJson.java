@@ -37,6 +37,7 @@ final class ProtobufToJson {
 
     static String decode(Descriptor type, ByteBuffer payload, int maxLength) {
         try {
+            new ProtobufBudget(maxLength).addPayload(type, payload);
             CodedInputStream in = CodedInputStream.newInstance(payload.slice());
             Message message = DynamicMessage.parseFrom(type, in);
             in.checkLastTagWas(0);

@@ -171,6 +171,14 @@ final class JsonSchemaTest {
     }
 
     @Test
+    void manyErrorsInOneBranchDoNotChangeTheResult() {
+        ParsedSchema schema = json("{'oneOf':[{'items':{'type':'string'}},{'items':{'type':'integer'}}]}");
+        assertThat(encode(schema, "[" + "1,".repeat(1000) + "1]")).isNotEmpty();
+        assertThatThrownBy(() -> encode(schema, "[" + "1,".repeat(1000) + "null]"))
+                .hasMessageStartingWith("field '[");
+    }
+
+    @Test
     void readingChecksOnlyTheSyntax() {
         ParsedSchema schema = json("{'type':'string'}");
         assertThat(schema.toJson(UTF_8.encode("[9223372036854775807]"), List.of()))

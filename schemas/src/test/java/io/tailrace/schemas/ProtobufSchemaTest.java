@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -298,6 +299,18 @@ final class ProtobufSchemaTest {
         assertThatThrownBy(() -> roundTrip(proto(ORDERS), json))
                 .isInstanceOf(InvalidDataException.class)
                 .hasMessage(message);
+    }
+
+    @Test
+    void manyEmptyMessagesDoNotExhaustTheMemory() {
+        String fields = IntStream.range(2, 2000)
+                .mapToObj(i -> "optional bool f" + i + " = " + i + ";")
+                .collect(Collectors.joining());
+        ParsedSchema schema = proto(PROTO3 + "message A { repeated A a = 1;" + fields + "}");
+        ByteBuffer payload = ByteBuffer.wrap(HexFormat.of().parseHex("0a00".repeat(500_000)));
+        assertThatThrownBy(() -> schema.toJson(payload, List.of())).hasMessageContaining("too many values");
+        assertThatThrownBy(() -> roundTrip(schema, "{'a':[" + "{},".repeat(10_000) + "{}]}"))
+                .hasMessageContaining("too many values");
     }
 
     @Test
