@@ -97,18 +97,15 @@ class SchemaFailoverIT {
     }
 
     private static int leader(ClusterProcesses cluster) {
+        AtomicInteger leader = new AtomicInteger();
         try (Admin admin = cluster.admin()) {
-            cluster.eventually(() -> assertThat(ClusterProcesses.describe(admin, "_schemas")
-                            .partitions()
-                            .getFirst()
-                            .isr())
-                    .hasSize(3));
-            return ClusterProcesses.describe(admin, "_schemas")
-                    .partitions()
-                    .getFirst()
-                    .leader()
-                    .id();
+            cluster.eventually(() -> {
+                var partition = ClusterProcesses.describe(admin, "_schemas").partitions().getFirst();
+                assertThat(partition.isr()).hasSize(3);
+                leader.set(partition.leader().id());
+            });
         }
+        return leader.get();
     }
 
     /** Each client registers the schemas that all register, and schemas of its own. The fault comes when a third of that is done. */
