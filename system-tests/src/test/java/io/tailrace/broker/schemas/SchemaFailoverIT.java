@@ -100,7 +100,9 @@ class SchemaFailoverIT {
         AtomicInteger leader = new AtomicInteger();
         try (Admin admin = cluster.admin()) {
             cluster.eventually(() -> {
-                var partition = ClusterProcesses.describe(admin, "_schemas").partitions().getFirst();
+                var partition = ClusterProcesses.describe(admin, "_schemas")
+                        .partitions()
+                        .getFirst();
                 assertThat(partition.isr()).hasSize(3);
                 leader.set(partition.leader().id());
             });
