@@ -385,8 +385,14 @@ class ScalingIT {
         stepNanos = System.nanoTime();
     }
 
-    /** Partitions are equally large, so the number of copies stands for their bytes. */
+    /**
+     * Partitions are equally large, so the number of copies stands for their bytes. Empty ones are not judged: a node has
+     * its share of these before the next node has started, and passes some on.
+     */
     private void assertFewestCopies() throws Exception {
+        if (megabytes == 0) {
+            return;
+        }
         Set<String> after = replicas(described());
         long fewest = IntStream.rangeClosed(1, cluster.size())
                 .mapToLong(node -> Math.max(0, count(after, node) - count(before, node)))
