@@ -160,6 +160,9 @@ final class ScaledCluster {
         for (BrokerImage broker : List.copyOf(harness.published().brokers().values())) {
             if (!silent.contains(broker.id())) {
                 beat(broker, false);
+                if (calm) {
+                    List<TopicPartition> unused = behind(); // judges each change by itself
+                }
             }
         }
         harness.step(new Ticked());
