@@ -8,9 +8,10 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.append.RecordInspector;
 import io.tailrace.schemas.SchemaFrame;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +19,13 @@ import org.jspecify.annotations.Nullable;
 final class NamedSchemas implements RecordInspector {
 
     /** Of one batch; each costs a look-up on an event loop. */
-    static final int MOST_SCHEMAS = 1_000;
+    static final int MOST_SCHEMAS = 256;
 
-    /** @param guid null if the record names an id */
-    record Name(SchemaSettings part, int id, @Nullable UUID guid) {
+    /**
+     * @param guid null if the record names an id
+     * @param firstRecord the index of the first record that names it
+     */
+    record Name(SchemaSettings part, int id, @Nullable UUID guid, int firstRecord) {
         @Override
         public String toString() {
             return guid == null ? "id " + id : "GUID " + guid;
@@ -35,7 +39,7 @@ final class NamedSchemas implements RecordInspector {
     private final TopicImage topic;
     private final Part key;
     private final Part value;
-    private final Map<Name, Integer> firstRecords = new LinkedHashMap<>(2);
+    private final List<Name> names = new ArrayList<>(2);
 
     /** The part that the current header is about. */
     private @Nullable Part ofHeader;
@@ -59,9 +63,9 @@ final class NamedSchemas implements RecordInspector {
         return topic;
     }
 
-    /** Each schema, with the index of the first record that names it. */
-    Map<Name, Integer> firstRecords() {
-        return firstRecords;
+    /** Each schema once. */
+    List<Name> names() {
+        return names;
     }
 
     /** Why the batch is invalid whatever the registry holds; null if it is not. */
@@ -72,7 +76,7 @@ final class NamedSchemas implements RecordInspector {
 
     @Override
     public void begin() {
-        firstRecords.clear();
+        names.clear();
         problem = null;
         key.lastId = SchemaFrame.NO_ID;
         value.lastId = SchemaFrame.NO_ID;
@@ -145,10 +149,21 @@ final class NamedSchemas implements RecordInspector {
             if (id == SchemaFrame.NO_ID && guid == null) {
                 problem = SchemaValidation.reason(
                         settings, index, "has no schema id. Write it with a serializer for the schema registry");
-            } else if (firstRecords.putIfAbsent(new Name(settings, id, guid), index) == null
-                    && firstRecords.size() > MOST_SCHEMAS) {
-                problem = "The batch names more than " + MOST_SCHEMAS + " schemas. Send smaller batches";
+            } else if (isNew()) {
+                names.add(new Name(settings, id, guid, index));
+                if (names.size() > MOST_SCHEMAS) {
+                    problem = "The batch names more than " + MOST_SCHEMAS + " schemas. Send smaller batches";
+                }
             }
+        }
+
+        private boolean isNew() {
+            for (Name name : names) {
+                if (name.id == id && name.part == settings && Objects.equals(name.guid, guid)) {
+                    return false;
+                }
+            }
+            return true;
         }
     }
 }

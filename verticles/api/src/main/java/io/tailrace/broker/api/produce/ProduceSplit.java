@@ -94,15 +94,21 @@ final class ProduceSplit {
 
     /** After the batches are read, refuses those that fail schema validation. */
     Future<Void> validate(Future<Void> read, SchemaValidation validation) {
-        return named.isEmpty() ? read : read.compose(done -> validate(validation));
+        if (named.isEmpty()) {
+            return read;
+        }
+        return read.succeeded() ? validate(validation) : read.compose(done -> validate(validation));
     }
 
     private Future<Void> validate(SchemaValidation validation) {
-        List<Future<?>> checks = new ArrayList<>(named.size());
-        named.forEach(
-                (answer, schemas) -> checks.add(validation.rejection(schemas).andThen(checked -> checked.result()
-                        .ifPresent(why -> reject(answer, why)))));
-        return Future.all(checks).mapEmpty();
+        List<Future<?>> checks = new ArrayList<>(0);
+        named.forEach((answer, schemas) -> {
+            if (!validation.passesAtOnce(schemas)) {
+                checks.add(validation.rejection(schemas).andThen(checked -> checked.result()
+                        .ifPresent(why -> reject(answer, why))));
+            }
+        });
+        return checks.isEmpty() ? Future.succeededFuture() : Future.all(checks).mapEmpty();
     }
 
     @SuppressWarnings("ReferenceEquality") // answers of different topics can be equal

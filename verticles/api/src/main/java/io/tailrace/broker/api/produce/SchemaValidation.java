@@ -62,23 +62,36 @@ public final class SchemaValidation {
         if (problem != null) {
             return Future.succeededFuture(invalid(problem));
         }
-        for (Name name : named.firstRecords().keySet()) {
+        if (passesAtOnce(named)) {
+            return VALID;
+        }
+        Context context = Vertx.currentContext();
+        return Future.fromCompletionStage(registry.catchUp(), context)
+                .transform(caughtUp -> context.executeBlocking(() -> judge(named, caughtUp.succeeded()), false))
+                .otherwise(failure -> unavailable("Schema validation failed: " + failure));
+    }
+
+    /** The usual case, which needs no future. */
+    boolean passesAtOnce(NamedSchemas named) {
+        for (Name name : named.names()) {
             if (!isKnown(named.topic(), name)) {
-                Context context = Vertx.currentContext();
-                return Future.fromCompletionStage(registry.catchUp(), context)
-                        .transform(caughtUp -> context.executeBlocking(() -> judge(named, caughtUp.succeeded()), false))
-                        .otherwise(failure -> unavailable("Schema validation failed: " + failure));
+                return false;
             }
         }
-        return VALID;
+        return named.problem() == null;
     }
 
     private boolean isKnown(TopicImage topic, Name name) {
+        Strategy strategy = name.part().strategy(topic.configs());
+        if (strategy == Strategy.TOPIC_NAME
+                && name.guid() == null
+                && registry.belongsTo(topicSubject(topic, name), name.id())) {
+            return true;
+        }
         StoredSchema schema = find(topic, name);
         if (schema == null) {
             return false;
         }
-        Strategy strategy = name.part().strategy(topic.configs());
         String subject = strategy == Strategy.TOPIC_NAME
                 ? topicSubject(topic, name)
                 : subjects.get(new Use(prefix(topic, strategy), schema));
@@ -94,12 +107,11 @@ public final class SchemaValidation {
 
     /** On a worker. */
     private Optional<Append.Result> judge(NamedSchemas named, boolean isUpToDate) {
-        for (Map.Entry<Name, Integer> first : named.firstRecords().entrySet()) {
-            Name name = first.getKey();
+        for (Name name : named.names()) {
             String fault = fault(named.topic(), name);
             if (fault != null) {
                 return isUpToDate
-                        ? invalid(reason(name.part(), first.getValue(), "has the schema " + name + ", " + fault))
+                        ? invalid(reason(name.part(), name.firstRecord(), "has the schema " + name + ", " + fault))
                         : unavailable("This node does not know the schema " + name
                                 + " yet, and the schema registry is unavailable");
             }
