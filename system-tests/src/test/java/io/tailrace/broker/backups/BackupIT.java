@@ -267,6 +267,15 @@ final class BackupIT {
         }
     }
 
+    @Test
+    void deniesStateAndRestoresWithoutRightsOnTheCluster() {
+        String[] settings = new Backups(dir.resolve("guarded")).settings(RULES[0], RULES[1]);
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("strict"), settings)) {
+            assertThat(command(node, "backup", "status")).contains("authorization failed", "exit 1");
+            assertThat(command(node, "restore", "topic", "orders")).contains("authorization failed", "exit 1");
+        }
+    }
+
     private static String get(BrokerFixture node, String path) throws IOException {
         try (InputStream page = URI.create(node.web() + path).toURL().openStream()) {
             return new String(page.readAllBytes(), UTF_8);

@@ -48,7 +48,6 @@ final class BackupLoop {
     private final Deadlines deadlines;
     private final Supplier<BackupState> state;
     private final Consumer<BackupState> publish;
-    private final RestoreLoop restores;
     private final SecureRandom random = new SecureRandom();
     private final ScheduledThreadPoolExecutor rounds = new ScheduledThreadPoolExecutor(
             1,
@@ -74,9 +73,7 @@ final class BackupLoop {
             BackupNodes nodes,
             Deadlines deadlines,
             Supplier<BackupState> state,
-            Consumer<BackupState> publish,
-            RestoreLoop restores) {
-        this.restores = restores;
+            Consumer<BackupState> publish) {
         this.rules = rules;
         this.ports = ports;
         this.folders = folders;
@@ -105,7 +102,6 @@ final class BackupLoop {
     private void tick() {
         long begunNs = System.nanoTime();
         if (ports.metadata().image().controllerId() == ports.nodeId()) {
-            restores.look(); // also those that an earlier controller began
             report(attempt());
         } else {
             run = null;

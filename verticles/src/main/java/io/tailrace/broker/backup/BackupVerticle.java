@@ -109,8 +109,7 @@ public final class BackupVerticle extends VerticleBase {
                 state -> {
                     status.state(state);
                     publish(new BackupCall.CurrentState(state));
-                },
-                restores);
+                });
         closing = () -> {
             loop.stop();
             store.close();
@@ -121,7 +120,10 @@ public final class BackupVerticle extends VerticleBase {
                                 .otherwise(failure -> new Declined(Deadlines.reason(failure)))
                                 .onSuccess(response -> message.reply(response, options()))))
                 .completion()
-                .onSuccess(listening -> loop.start());
+                .onSuccess(listening -> {
+ loop.start();
+ restores.start();
+ });
     }
 
     private FolderKeeper folders() {

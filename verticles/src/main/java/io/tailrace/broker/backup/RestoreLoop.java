@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +25,11 @@ final class RestoreLoop {
     private final TopicFilling filling;
     private final BackupNodes nodes;
     private final Consumer<Map<String, String>> publish;
-    private final AtomicBoolean isRunning = new AtomicBoolean();
+
+    /** The thread runs while this is above 0. */
+    private final AtomicInteger wakeUps = new AtomicInteger();
+
+    private ClusterImage seen = ClusterImage.empty("");
 
     /** @param publish takes the problems of the topics, by name */
     RestoreLoop(BackupPorts ports, TopicFilling filling, BackupNodes nodes, Consumer<Map<String, String>> publish) {
@@ -34,9 +39,23 @@ final class RestoreLoop {
         this.publish = publish;
     }
 
-    /** Starts the work if there is any. Takes time for each topic, so not for an event loop. */
-    void look() {
-        if (!waiting().isEmpty() && isRunning.compareAndSet(false, true)) {
+    void start() {
+        ports.metadata().onChange(this::look);
+        wake();
+    }
+
+    private synchronized void look(ClusterImage image) {
+        boolean isNew = image.controllerId() != seen.controllerId()
+                || image.topicsSince(seen).stream()
+                        .anyMatch(it -> it.now() != null && TopicSource.of(it.now()).isPresent());
+        seen = image;
+        if (isNew && image.controllerId() == ports.nodeId()) {
+            wake();
+        }
+    }
+
+    private void wake() {
+        if (wakeUps.getAndIncrement() == 0) {
             Thread.ofPlatform().name("tailrace-restore-topics").daemon().start(this::run);
         }
     }
@@ -51,6 +70,12 @@ final class RestoreLoop {
     }
 
     private void run() {
+        for (int known = wakeUps.get(); known > 0; known = wakeUps.addAndGet(-known)) {
+            completeAll();
+        }
+    }
+
+    private void completeAll() {
         try {
             Map<String, String> before = Map.of();
             for (List<TopicImage> topics = waiting(); !topics.isEmpty(); topics = waiting()) {
@@ -62,8 +87,6 @@ final class RestoreLoop {
             }
         } catch (IOException stopped) {
             LOG.debug("the restore of topics goes on after the next start", stopped);
-        } finally {
-            isRunning.set(false);
         }
     }
 
@@ -73,7 +96,7 @@ final class RestoreLoop {
             try {
                 filling.complete(topic, nodes);
                 LOG.info("topic={} is restored from the backup", topic.name());
-            } catch (IOException failed) {
+            } catch (IOException | RuntimeException failed) {
                 problems.put(topic.name(), Deadlines.reason(failed));
             }
         }

@@ -95,6 +95,10 @@ final class ModelLogs implements LeaderLogs {
         }
     }
 
+    void appendToAll() {
+        logs.values().forEach(log -> log.history.add(new Entry(log.history.size(), log.epoch, 0, nextValue++)));
+    }
+
     private void create(String name) {
         Uuid id = new Uuid(random.nextLong(), random.nextLong());
         Map<String, String> settings = name.equals("c") ? Map.of("cleanup.policy", "compact") : Map.of();

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.ObjectId;
+import io.tailrace.broker.backup.format.PartitionCopy;
+import io.tailrace.broker.backup.format.PointName;
+import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.backup.store.ObjectStore;
+import io.tailrace.broker.backup.store.StoreKey;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.log.LogConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a run does about a store that is not as it should be, and about its own growth. */
+final class BackupRunTest {
+
+    private static final long START_MS = 1_800_000_000_000L;
+
+    private final Random random = new Random(1);
+    private final ModelLogs logs = new ModelLogs(random);
+    private final FaultyStore store = new FaultyStore(random, name -> {});
+    private final BackupFolder folder = folder(store);
+
+    @BeforeEach
+    void fillLogs() {
+        logs.settle();
+        IntStream.range(0, 30).forEach(any -> logs.change());
+    }
+
+    private static BackupFolder folder(ObjectStore store) {
+        return new BackupFolder(store, "model-00000000", new StoreKey(new byte[32]));
+    }
+
+    private BackupRun run(BackupFolder ofLeaders) throws IOException {
+        BackupNodes nodes = (calls, timeoutMs) -> calls.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, call -> new ExtentCopier(ofLeaders, logs, random, () -> true, 1 << 20)
+                        .copy((BackupCall.UploadRanges) call.getValue())));
+        return new BackupRun(folder, new BackupRun.Surroundings(nodes, own -> LogConfig.DEFAULT, () -> START_MS, 0), 1);
+    }
+
+    @Test
+    void makesNoPointIfLeadersWriteToAnotherPlace() throws IOException {
+        BackupRun run = run(folder(new FaultyStore(random, name -> {})));
+
+        assertThatThrownBy(() -> run.round(logs.cut())).hasMessageContaining("all nodes must share one backup.to");
+        assertThat(folder.points()).isEmpty();
+    }
+
+    @Test
+    void uploadsAgainWhatHasDisappearedFromTheStore() throws IOException {
+        BackupRun run = run(folder);
+        run.round(logs.cut());
+        long bytes = run.catalog().bytes();
+        store.objects.keySet().removeIf(name -> name.contains("/data/"));
+
+        assertThat(run.forget(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS))).isPositive();
+        assertThat(run.round(logs.cut())).isEmpty();
+
+        assertThat(run.catalog().bytes()).isEqualTo(bytes);
+        assertThat(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS)).isEmpty();
+    }
+
+    @Test
+    void mergesTheSmallExtentsOfManyPoints() throws IOException {
+        BackupRun run = run(folder);
+        for (int round = 0; round < 300; round++) {
+            logs.appendToAll();
+            ClusterCut cut = logs.cut();
+            assertThat(run.round(cut)).isEmpty();
+            run.rewrite(cut);
+        }
+
+        PartitionCopy copy = folder.read(folder.points().getLast()).copies().entrySet().stream()
+                .filter(it -> it.getKey().topic().equals("a"))
+                .findFirst()
+                .orElseThrow()
+                .getValue();
+        List<ModelLogs.Entry> restored = new ArrayList<>();
+        RestoredBatches.read(folder, copy, batches -> restored.addAll(ModelLogs.entries(batches)));
+        assertThat(copy.extents()).hasSizeLessThan(32).anyMatch(it -> it.level() == 2);
+        assertThat(restored).isEqualTo(logs.expected().get(new PartitionKey(copy.topicId(), "a", 0)).entries());
+    }
+
+    @Test
+    void keepsThePointBeforeADeletionWhenItsNeighboursAreThinnedOut() {
+        List<PointName> all = IntStream.range(0, 5)
+                .mapToObj(i -> new PointName(new ObjectId(START_MS + i, 1), START_MS, i != 2, i == 2))
+                .toList();
+
+        List<PointName> kept = PointRetention.kept(all, START_MS + 2 * PointRetention.HOUR_MS, Long.MAX_VALUE);
+
+        assertThat(RestorePoint.lastOfEachTopic(kept)).containsExactly(all.get(1), all.get(4));
+        assertThat(kept).doesNotContain(all.get(0), all.get(3));
+    }
+}
