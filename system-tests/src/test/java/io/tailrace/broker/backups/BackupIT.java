@@ -89,6 +89,7 @@ final class BackupIT {
             node.topic("prices", 1, "cleanup.policy", "compact");
             node.topic("payments", 1);
             node.topic("mistake", 1);
+            node.topic("_schemas", 1, "cleanup.policy", "compact");
             write(node, old);
             administer(old);
             try (KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "pay")) {
@@ -160,7 +161,8 @@ final class BackupIT {
     @Test
     void restoresSettingsUsersRulesQuotasAndGroups() throws Exception {
         ConfigResource orders = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
-        assertThat(admin.listTopics().names().get()).containsExactlyInAnyOrder("orders", "prices", "payments");
+        assertThat(admin.listTopics().names().get())
+                .containsExactlyInAnyOrder("orders", "prices", "payments", "_schemas");
         assertThat(admin.describeConfigs(List.of(orders))
                         .all()
                         .get()
@@ -285,7 +287,7 @@ final class BackupIT {
     @Test
     void listsAndChecksWithoutWriting() {
         assertThat(backups.restore(dir.resolve("unused"), "--list"))
-                .contains("3 topics", "1 users, 1 rules, 1 quotas", "deleted topic mistake");
+                .contains("4 topics", "1 users, 1 rules, 1 quotas", "deleted topic mistake");
         assertThat(backups.restore(dir.resolve("unused"), "--dry-run")).contains("All records can be read");
         assertThat(dir.resolve("unused")).doesNotExist();
     }

@@ -202,7 +202,9 @@ final class BackupRun {
                     rewrites.put(key, it);
                     int epoch = requireNonNull(cut.bounds().get(key)).leaderEpoch();
                     // A whole log comes last, so that it does not keep merges waiting.
- ranges.add(it.level() == Extent.FINAL ? ranges.size() : 0, new Wanted(key, epoch, it.next(), -1, it.to(), lifetime(key, cut)));
+                    ranges.add(
+                            it.level() == Extent.FINAL ? ranges.size() : 0,
+                            new Wanted(key, epoch, it.next(), -1, it.to(), lifetime(key, cut)));
                 }));
         List<String> failures = new ArrayList<>();
         upload(ranges, cut, timeMs, REWRITE_BUDGET_MS, failures).forEach((key, reached) -> {
@@ -233,11 +235,14 @@ final class BackupRun {
     private Map<PartitionKey, Reached> upload(
             List<Wanted> ranges, ClusterCut cut, long timeMs, long budgetMs, List<String> failures) {
         Map<Integer, UploadRanges> calls = new TreeMap<>();
-        ranges.stream().sorted(Comparator.comparing(Wanted::lifetime).reversed()).forEach(range -> calls.computeIfAbsent(
-                        requireNonNull(cut.bounds().get(range.partition())).leader(),
-                        node -> new UploadRanges(folder.name(), timeMs, budgetMs, new ArrayList<>()))
-                .ranges()
-                .add(range));
+        ranges.stream()
+                .sorted(Comparator.comparing(Wanted::lifetime).reversed())
+                .forEach(range -> calls.computeIfAbsent(
+                                requireNonNull(cut.bounds().get(range.partition()))
+                                        .leader(),
+                                node -> new UploadRanges(folder.name(), timeMs, budgetMs, new ArrayList<>()))
+                        .ranges()
+                        .add(range));
         Map<PartitionKey, Reached> results = new HashMap<>();
         around.nodes().ask(calls, UPLOAD_TIMEOUT_MS).forEach((node, response) -> {
             Uploaded uploaded = response instanceof BackupCall.Declined declined

@@ -99,17 +99,10 @@ public final class BackupVerticle extends VerticleBase {
                 new TopicFilling(ports, folders(), deadlines),
                 this::ask,
                 problems -> publish(new BackupCall.RestoreProblems(problems)));
-        BackupLoop loop = new BackupLoop(
-                rules,
-                ports,
-                folders(),
-                this::ask,
-                deadlines,
-                status::state,
-                state -> {
-                    status.state(state);
-                    publish(new BackupCall.CurrentState(state));
-                });
+        BackupLoop loop = new BackupLoop(rules, ports, folders(), this::ask, deadlines, status::state, state -> {
+            status.state(state);
+            publish(new BackupCall.CurrentState(state));
+        });
         closing = () -> {
             loop.stop();
             store.close();
@@ -121,9 +114,9 @@ public final class BackupVerticle extends VerticleBase {
                                 .onSuccess(response -> message.reply(response, options()))))
                 .completion()
                 .onSuccess(listening -> {
- loop.start();
- restores.start();
- });
+                    loop.start();
+                    restores.start();
+                });
     }
 
     private FolderKeeper folders() {

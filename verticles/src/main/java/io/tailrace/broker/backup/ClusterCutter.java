@@ -31,6 +31,7 @@ import org.apache.kafka.common.internals.Topic;
  *   <li>Transaction coordinators finish the markers that they have begun, and hold back all others.
  *   <li>Ends of the topics with the positions of groups.
  *   <li>Ends of all other topics. They are read later, so no position lies beyond them.
+ *   <li>The end of the registry's topic, so that each record has its schema.
  *   <li>The markers are released. The cut counts if no leader has changed.
  * </ol>
  *
@@ -45,7 +46,9 @@ final class ClusterCutter {
     private static final Predicate<String> TRANSACTIONS = Topic.TRANSACTION_STATE_TOPIC_NAME::equals;
     private static final Predicate<String> POSITIONS =
             Set.of(Topic.GROUP_METADATA_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME)::contains;
-    private static final Predicate<String> RECORDS = TRANSACTIONS.or(POSITIONS).negate();
+    private static final Predicate<String> SCHEMAS = "_schemas"::equals;
+    private static final Predicate<String> RECORDS =
+            TRANSACTIONS.or(POSITIONS).or(SCHEMAS).negate();
 
     private final Supplier<ClusterImage> images;
     private final BackupNodes nodes;
@@ -62,6 +65,7 @@ final class ClusterCutter {
         ClusterImage first = images.get();
         Map<PartitionKey, PartitionImage> coordinators = led(first, TRANSACTIONS);
         Map<PartitionKey, PartitionImage> positions = led(first, POSITIONS);
+        Map<PartitionKey, PartitionImage> schemas = led(first, SCHEMAS);
         Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate()), LOG_START);
         nodes.demand(toLeaders(coordinators, new BackupCall.AwaitCoordinators(first.version())), TIMEOUT_MS);
 
@@ -76,6 +80,7 @@ final class ClusterCutter {
             image = images.get();
             records = led(image, RECORDS);
             ends.putAll(offsets(image, records, HIGH_WATERMARK));
+            ends.putAll(offsets(image, schemas, HIGH_WATERMARK));
         } catch (IOException | RuntimeException failed) {
             nodes.ask(release, TIMEOUT_MS);
             throw failed;
@@ -85,10 +90,11 @@ final class ClusterCutter {
         ClusterImage last = images.get();
         Map<PartitionKey, PartitionImage> all = new LinkedHashMap<>(positions);
         all.putAll(records);
+        all.putAll(schemas);
         requireSameLeaders(all, last);
         requireSameLeaders(coordinators, last);
-        if (led(last, RECORDS.negate()).size() != coordinators.size() + positions.size()) {
-            throw new IOException("a topic of the coordinators was created meanwhile");
+        if (led(last, RECORDS.negate()).size() != coordinators.size() + positions.size() + schemas.size()) {
+            throw new IOException("an internal topic was created meanwhile");
         }
         Map<PartitionKey, ClusterCut.Bounds> bounds = new LinkedHashMap<>();
         all.forEach((key, it) -> bounds.put(

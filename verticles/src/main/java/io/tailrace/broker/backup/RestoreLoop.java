@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -47,7 +46,8 @@ final class RestoreLoop {
     private synchronized void look(ClusterImage image) {
         boolean isNew = image.controllerId() != seen.controllerId()
                 || image.topicsSince(seen).stream()
-                        .anyMatch(it -> it.now() != null && TopicSource.of(it.now()).isPresent());
+                        .anyMatch(it ->
+                                it.now() != null && TopicSource.of(it.now()).isPresent());
         seen = image;
         if (isNew && image.controllerId() == ports.nodeId()) {
             wake();

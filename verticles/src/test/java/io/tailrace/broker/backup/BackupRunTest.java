@@ -46,8 +46,9 @@ final class BackupRunTest {
 
     private BackupRun run(BackupFolder ofLeaders) throws IOException {
         BackupNodes nodes = (calls, timeoutMs) -> calls.entrySet().stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, call -> new ExtentCopier(ofLeaders, logs, random, () -> true, 1 << 20)
-                        .copy((BackupCall.UploadRanges) call.getValue())));
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, call -> new ExtentCopier(ofLeaders, logs, random, () -> true, 1 << 20)
+                                .copy((BackupCall.UploadRanges) call.getValue())));
         return new BackupRun(folder, new BackupRun.Surroundings(nodes, own -> LogConfig.DEFAULT, () -> START_MS, 0), 1);
     }
 
@@ -66,11 +67,13 @@ final class BackupRunTest {
         long bytes = run.catalog().bytes();
         store.objects.keySet().removeIf(name -> name.contains("/data/"));
 
-        assertThat(run.forget(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS))).isPositive();
+        assertThat(run.forget(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS)))
+                .isPositive();
         assertThat(run.round(logs.cut())).isEmpty();
 
         assertThat(run.catalog().bytes()).isEqualTo(bytes);
-        assertThat(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS)).isEmpty();
+        assertThat(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS))
+                .isEmpty();
     }
 
     @Test
@@ -91,7 +94,10 @@ final class BackupRunTest {
         List<ModelLogs.Entry> restored = new ArrayList<>();
         RestoredBatches.read(folder, copy, batches -> restored.addAll(ModelLogs.entries(batches)));
         assertThat(copy.extents()).hasSizeLessThan(32).anyMatch(it -> it.level() == 2);
-        assertThat(restored).isEqualTo(logs.expected().get(new PartitionKey(copy.topicId(), "a", 0)).entries());
+        assertThat(restored)
+                .isEqualTo(logs.expected()
+                        .get(new PartitionKey(copy.topicId(), "a", 0))
+                        .entries());
     }
 
     @Test
