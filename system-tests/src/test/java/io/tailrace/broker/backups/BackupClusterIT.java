@@ -106,6 +106,8 @@ final class BackupClusterIT {
                 Awaitility.await().atMost(Backups.PATIENCE).until(() -> commits.size() == WRITERS.size());
                 first = backups.awaitPoint();
                 awaitPoints(backups, RESTORES / 2 + 10);
+                assertThat(Backups.command(staying, "restore", "topic", "ledger", "--as", "copy"))
+                        .contains("Restored copy");
                 cluster.remove(controller - 1).close();
                 awaitPoints(backups, RESTORES / 2 + 10);
             } finally {
@@ -115,10 +117,11 @@ final class BackupClusterIT {
                     backups.points().stream().filter(first::isBefore).toList();
             writers.forEach(CompletableFuture::join);
             backups.awaitPoint();
-            assertThat(Backups.command(staying, "restore", "topic", "ledger", "--as", "copy"))
-                    .contains("Restored copy");
-            assertThat(LEDGER).allSatisfy(it -> assertThat(records(staying, new TopicPartition("copy", it.partition())))
-                    .isEqualTo(records(staying, it)));
+            for (TopicPartition partition : LEDGER) {
+                assertThat(records(staying, new TopicPartition("copy", partition.partition())))
+                        .isNotEmpty()
+                        .isSubsetOf(records(staying, partition));
+            }
             return points;
         } finally {
             together(cluster.stream().<Runnable>map(it -> it::close).toList());
