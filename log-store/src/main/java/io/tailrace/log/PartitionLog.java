@@ -88,6 +88,11 @@ public final class PartitionLog {
         return state.home().hasRoom(AppendOrigin.REPLICATION, nowMs);
     }
 
+    /** Whether the log directory has room for new records, beside what it keeps for copies and coordinators. */
+    public boolean hasRoomForProducers(long nowMs) {
+        return state.home().hasRoom(AppendOrigin.CLIENT, nowMs);
+    }
+
     /** False once the log is fenced by a failure or quarantined by recovery, and after its deletion. */
     public boolean isOnline() {
         return state.fault() == null;

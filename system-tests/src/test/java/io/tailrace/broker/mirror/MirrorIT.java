@@ -39,6 +39,22 @@ final class MirrorIT extends MirrorCases {
         }
     }
 
+    @Test
+    void leavesTheReserveOfADiskToReplication(@TempDir Path dir) throws Exception {
+        // Below the producers' limit, and well above the half of it that followers may use.
+        long reserve = dir.toFile().getUsableSpace() / 2 * 3;
+        try (BrokerFixture old = BrokerFixture.start(dir.resolve("source"));
+                BrokerFixture node =
+                        BrokerFixture.start(dir.resolve("target"), "log.dir.min.free.bytes", Long.toString(reserve));
+                MirrorClients source = new MirrorClients(old.address());
+                MirrorClients target = new MirrorClients(node.address())) {
+            source.write(source.topic("large", 1), "v", 5);
+            target.mirror(source.address);
+            MirrorClients.eventually(() -> assertThat(target.mirror("status"))
+                    .containsPattern("large +following +1 +5 .*log.dir.min.free.bytes"));
+        }
+    }
+
     @Override
     AutoCloseable startSource(Path dir, int port, String listeners, String... settings) {
         return BrokerFixture.start(

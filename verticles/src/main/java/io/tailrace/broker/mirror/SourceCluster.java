@@ -46,6 +46,10 @@ final class SourceCluster implements MirrorSide {
         return settings;
     }
 
+    int brokerCount() {
+        return brokers.size();
+    }
+
     @Override
     public <R extends ApiMessage> Future<R> ask(int node, ApiMessage request, int version) {
         SocketAddress address = brokers.get(node);

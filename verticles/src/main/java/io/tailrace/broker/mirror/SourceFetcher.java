@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
 final class SourceFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final int MAX_BYTES = 4 << 20;
+    /** For the responses of all brokers together. */
+    private static final int HEAP_BYTES = 16 << 20;
+
     private static final int MAX_WAIT_MS = 500;
     private static final long REPLICATION_TIMEOUT_MS = 5_000;
     private static final int LAST_WITH_NAMES = 12;
@@ -73,6 +76,7 @@ final class SourceFetcher {
     }
 
     private Future<FetchResponseData> fetch(List<CopiedPartition> partitions) {
+        int maxBytes = Math.min(MAX_BYTES, HEAP_BYTES / Math.max(1, source.brokerCount()));
         List<FetchTopic> topics = new ArrayList<>();
         for (CopiedPartition it : partitions.stream()
                 .sorted(Comparator.comparingLong(it -> it.servedAt))
@@ -87,13 +91,13 @@ final class SourceFetcher {
                             .setCurrentLeaderEpoch(it.sourceLeader.epoch())
                             .setFetchOffset(it.fetchOffset())
                             .setLastFetchedEpoch(comparesEpochs && it.comparesEpoch ? it.lastEpoch : -1)
-                            .setPartitionMaxBytes(MAX_BYTES));
+                            .setPartitionMaxBytes(maxBytes));
         }
         boolean hasIds = partitions.stream().noneMatch(it -> it.sourceId.equals(Uuid.ZERO_UUID));
         FetchRequestData request = new FetchRequestData()
                 .setMaxWaitMs(MAX_WAIT_MS)
                 .setMinBytes(1)
-                .setMaxBytes(MAX_BYTES)
+                .setMaxBytes(maxBytes)
                 .setTopics(topics);
         return source.<FetchResponseData>ask(broker, request, hasIds ? LAST_WITH_NAMES + 1 : LAST_WITH_NAMES)
                 .recover(failure -> {

@@ -130,8 +130,9 @@ final class LeaderHost {
         HostedPartition partition = ticket.partition;
         Append request = ticket.append.request;
         Append.Part part = request.parts().get(ticket.part);
-        if (partition.isMirrored() != (request.origin() == Append.Origin.MIRROR)) {
-            refuse(ticket, MirroredLogs.misplaced(request, part), nowMs);
+        Append.Result kept = MirroredLogs.keepsOut(partition, request, part, nowMs);
+        if (kept != null) {
+            refuse(ticket, kept, nowMs);
             return;
         }
         int bytes = part.records().remaining();

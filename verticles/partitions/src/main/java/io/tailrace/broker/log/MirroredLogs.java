@@ -12,6 +12,7 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,12 +30,20 @@ final class MirroredLogs {
             Errors.NOT_ENOUGH_REPLICAS,
             "The topic is a mirror of another cluster. It accepts writes after tailrace mirror switch.");
 
+    /** The log would let these batches use the space that followers of other partitions need. */
+    private static final Append.Result NO_ROOM =
+            Append.Result.refused(Errors.KAFKA_STORAGE_ERROR, "less than log.dir.min.free.bytes is free");
+
     private MirroredLogs() {}
 
-    /** Ends an append that does not fit the partition's state: a client's before the switch, or the mirror's after it. */
-    static Append.Result misplaced(Append request, Append.Part part) {
-        if (request.origin() == Append.Origin.MIRROR) {
-            return Append.Result.refused(Errors.FENCED_LEADER_EPOCH);
+    /** The result of an append that must not reach the log, such as a client's before the switch or the mirror's after it; else null. */
+    static Append.@Nullable Result keepsOut(HostedPartition partition, Append request, Append.Part part, long nowMs) {
+        boolean isOfMirror = request.origin() == Append.Origin.MIRROR;
+        if (!partition.isMirrored()) {
+            return isOfMirror ? Append.Result.refused(Errors.FENCED_LEADER_EPOCH) : null;
+        }
+        if (isOfMirror) {
+            return partition.log().hasRoomForProducers(nowMs) ? null : NO_ROOM;
         }
         // A transaction of this cluster has no records here, and must be able to end.
         RecordBatchView batch = new RecordBatchView().over(part.records());
