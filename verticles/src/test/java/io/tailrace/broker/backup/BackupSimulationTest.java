@@ -158,9 +158,10 @@ final class BackupSimulationTest {
                 List<Long> times = kept.stream().map(PointName::timeMs).toList();
                 long horizonMs = nowMs - retentionMs;
                 for (long timeMs : promised) {
+                    // After an hour, a later point of the same minute may stand in.
                     long leewayMs = nowMs - timeMs > PointRetention.HOUR_MS ? MINUTE_MS : 0;
                     assertThat(times.stream()
-                                    .anyMatch(it -> timeMs <= horizonMs
+                                    .anyMatch(it -> timeMs + leewayMs <= horizonMs
                                             ? it <= horizonMs
                                             : it >= timeMs && it <= timeMs + leewayMs))
                             .as("a point for %d", timeMs)
