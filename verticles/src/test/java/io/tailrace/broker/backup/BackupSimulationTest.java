@@ -114,7 +114,11 @@ final class BackupSimulationTest {
 
         private void step() throws IOException {
             if (deposed != null && random.nextBoolean()) {
-                round(deposed);
+                try {
+                    round(deposed);
+                } catch (PointWriter.FolderLostException swept) {
+                    deposed = null; // its successor has deleted a base that no kept point needs
+                }
             }
             if (run != null && nowMs - wroteMs <= retentionMs / 2 && random.nextInt(25) == 0) {
                 deposed = run;
