@@ -93,7 +93,7 @@ public final class RecordDecoder {
         StoredSchema schema = find(subject, guid, id).orElse(null);
         if (schema == null) {
             boolean isSure = id == 0
-                    || schemas.lag().confirmUnknown(subject, () -> find(subject, guid, id)
+                    || schemas.lag().confirmUnknown(subject, guid == null ? id : guid, () -> find(subject, guid, id)
                             .isPresent());
             String unknown = "the registry has no schema with " + (guid == null ? "id " + id : "GUID " + guid);
             return mayBePlain ? null : failed(id, isSure ? unknown : Decoded.Part.UNAVAILABLE);

@@ -4,7 +4,9 @@ package io.tailrace.gateway.decoding;
 import io.tailrace.schemas.registry.SchemaLookup;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -16,10 +18,24 @@ import java.util.function.Supplier;
  */
 public final class RegistryLag {
 
-    /** After a catch-up that did not find an id, further unknown ids of that subject's records cause none for this time. */
+    /** An id that a catch-up did not find causes no further one for this time. */
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
 
-    private record Miss(long atNs, boolean unavailable) {
+    /** A subject with so many unknown ids has binary records of another kind. Its further ids cause no catch-up during the pause. */
+    static final int MOST_IDS = 8;
+
+    /** @param ids the numbers and GUIDs that catch-ups did not find */
+    private record Miss(long atNs, boolean unavailable, Set<Object> ids) {
+        boolean covers(Object id) {
+            return !isOver() && (unavailable || ids.contains(id) || ids.size() >= MOST_IDS);
+        }
+
+        Miss after(Miss earlier) {
+            Set<Object> all = new HashSet<>(earlier.ids);
+            all.addAll(ids);
+            return new Miss(atNs, unavailable, all);
+        }
+
         boolean isOver() {
             return System.nanoTime() - atNs > PAUSE_NS;
         }
@@ -59,20 +75,22 @@ public final class RegistryLag {
     }
 
     /**
-     * Abandons the work, unless a recent catch-up for the same subject was in vain.
+     * Abandons the work, unless a recent catch-up did not find this id.
      *
+     * @param id a number or a GUID
      * @param isKnown repeats the look-up
      * @return whether that catch-up reached the registry
      */
-    boolean confirmUnknown(String subject, BooleanSupplier isKnown) {
+    boolean confirmUnknown(String subject, Object id, BooleanSupplier isKnown) {
         Miss last = misses.get(subject);
-        if (last != null && !last.isOver()) {
+        if (last != null && last.covers(id)) {
             return !last.unavailable;
         }
         throw new UnknownIdException(() -> catchUp().transform(caughtUp -> {
             if (!isKnown.getAsBoolean()) {
                 misses.values().removeIf(Miss::isOver);
-                misses.put(subject, new Miss(System.nanoTime(), caughtUp.failed()));
+                Miss miss = new Miss(System.nanoTime(), caughtUp.failed(), Set.of(id));
+                misses.merge(subject, miss, (earlier, later) -> later.after(earlier));
             }
             return Future.succeededFuture();
         }));
