@@ -92,23 +92,21 @@ public final class TopicSettings {
                         0,
                         atLeast(0),
                         MEDIUM,
-                        "Up to this much is taken off segment.ms at random, so that segments do not all roll at once.")
+                        "Maximum random time subtracted from segment.ms, so that segments do not all roll at once.")
                 .define(
                         TopicConfig.SEGMENT_INDEX_BYTES_CONFIG,
                         INT,
                         10 << 20,
                         atLeast(4),
                         MEDIUM,
-                        "Greatest size of a segment's index. A full index begins a new segment. Indexes grow as"
-                                + " needed.")
+                        "Maximum size of a segment's index. A full index starts a new segment. Indexes grow as needed.")
                 .define(
                         TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
                         INT,
                         4096,
                         atLeast(0),
                         MEDIUM,
-                        "Bytes of log between two entries of its index. Smaller finds an offset sooner and makes"
-                                + " larger indexes.")
+                        "Bytes of log between two index entries. A smaller value gives faster look-ups and larger indexes.")
                 .define(
                         TopicConfig.FILE_DELETE_DELAY_MS_CONFIG,
                         LONG,
@@ -128,9 +126,9 @@ public final class TopicSettings {
                         1,
                         atLeast(1),
                         MEDIUM,
-                        "Records after which the log is synced to disk. With 1, the default here, a record is"
-                                + " acknowledged only when it is on disk. A larger value is faster, and a power cut can"
-                                + " take acknowledged records that no other replica has.")
+                        "Number of records after which the log is synced to disk. With the default of 1, a record is acknowledged only"
+                                + " when it is on disk. A larger value is faster, but a power failure can lose acknowledged records that no other"
+                                + " replica has.")
                 .define(
                         TopicConfig.FLUSH_MS_CONFIG,
                         LONG,
@@ -164,16 +162,15 @@ public final class TopicSettings {
                         true,
                         null,
                         MEDIUM,
-                        "Whether the records that producers send are read before they are taken, so that a batch that"
-                                + " no consumer could read is refused. What is compressed is decompressed for it; a topic"
-                                + " whose producers are trusted can spare that.")
+                        "Whether the broker parses produced records and rejects batches that consumers could not read. This"
+                                + " decompresses every batch; a topic with trusted producers can turn it off.")
                 .define(
                         TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG,
                         STRING,
                         "CreateTime",
                         ValidString.in("CreateTime", "LogAppendTime"),
                         MEDIUM,
-                        "Whose timestamp a record has: CreateTime is the producer's, LogAppendTime the broker's.")
+                        "Source of record timestamps: the producer (CreateTime) or the broker (LogAppendTime).")
                 .define(
                         TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
                         LONG,
@@ -196,29 +193,29 @@ public final class TopicSettings {
                         "producer",
                         ValidString.in("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"),
                         MEDIUM,
-                        "How batches are stored: producer keeps them as they came, uncompressed unpacks them, a codec"
-                                + " compresses them anew.")
+                        "How batches are stored: producer keeps the producer's compression, uncompressed decompresses them, and a codec"
+                                + " recompresses them.")
                 .define(
                         TopicConfig.COMPRESSION_GZIP_LEVEL_CONFIG,
                         INT,
                         -1,
                         ConfigDef.LambdaValidator.with(TopicSettings::checkGzipLevel, () -> "[1,...,9] or -1"),
                         MEDIUM,
-                        "Level where compression.type is gzip; -1 is the codec's own default.")
+                        "Compression level for compression.type=gzip; -1 is the codec's default.")
                 .define(
                         TopicConfig.COMPRESSION_LZ4_LEVEL_CONFIG,
                         INT,
                         9,
                         between(1, 17),
                         MEDIUM,
-                        "Level where compression.type is lz4.")
+                        "Compression level for compression.type=lz4.")
                 .define(
                         TopicConfig.COMPRESSION_ZSTD_LEVEL_CONFIG,
                         INT,
                         3,
                         between(-131072, 22),
                         MEDIUM,
-                        "Level where compression.type is zstd.");
+                        "Compression level for compression.type=zstd.");
     }
 
     private static ConfigDef cleanup(ConfigDef def) {
@@ -228,8 +225,8 @@ public final class TopicSettings {
                         TopicConfig.CLEANUP_POLICY_DELETE,
                         ConfigDef.ValidList.in(TopicConfig.CLEANUP_POLICY_COMPACT, TopicConfig.CLEANUP_POLICY_DELETE),
                         MEDIUM,
-                        "What happens to old records: delete removes old segments by retention.ms and retention.bytes,"
-                                + " compact keeps the newest record of each key, both do both. Empty keeps everything.")
+                        "What happens to old records: delete removes old segments by retention.ms and retention.bytes, and compact"
+                                + " keeps the newest record of each key. You can set both. Empty keeps everything.")
                 .define(
                         TopicConfig.RETENTION_MS_CONFIG,
                         LONG,
@@ -250,30 +247,30 @@ public final class TopicSettings {
                         TimeUnit.DAYS.toMillis(1),
                         atLeast(0),
                         MEDIUM,
-                        "How long a compacted topic keeps the marker of a deleted key. A consumer that reads from the"
-                                + " beginning has to finish within this time to see every deletion.")
+                        "How long a compacted topic keeps tombstones. A consumer that reads from the beginning must finish within this"
+                                + " time to see every deletion.")
                 .define(
                         TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
                         LONG,
                         0,
                         atLeast(0),
                         MEDIUM,
-                        "Age before which a record is never removed by compaction.")
+                        "Minimum age of a record before compaction can remove it.")
                 .define(
                         TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG,
                         LONG,
                         Long.MAX_VALUE,
                         atLeast(1),
                         MEDIUM,
-                        "Age at which a record becomes due for compaction, whatever min.cleanable.dirty.ratio says.")
+                        "Age at which a record becomes due for compaction, regardless of min.cleanable.dirty.ratio.")
                 .define(
                         TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG,
                         DOUBLE,
                         0.5,
                         between(0, 1),
                         MEDIUM,
-                        "Share of a log that must be new since the last compaction before it is compacted again."
-                                + " Smaller saves disk and costs work.");
+                        "Fraction of a log that must be uncompacted before compaction runs. A smaller value saves disk space and"
+                                + " compacts more often.");
     }
 
     private static ConfigDef replication(ConfigDef def) {

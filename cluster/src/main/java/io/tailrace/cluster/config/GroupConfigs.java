@@ -87,7 +87,7 @@ public final class GroupConfigs {
                         INT,
                         5,
                         atLeast(2),
-                        "How often a record is delivered before it is given up.",
+                        "Maximum number of deliveries of a record.",
                         same("group.share.delivery.count.limit"))
                 .define(
                         SHARE_PARTITION_MAX_RECORD_LOCKS_CONFIG,
@@ -114,7 +114,7 @@ public final class GroupConfigs {
                         BOOLEAN,
                         true,
                         null,
-                        "Whether a consumer may prolong its hold on a record.");
+                        "Whether a consumer may renew its lock on a record.");
     }
 
     /** What becomes of records that consumers of a share group fail with. */
@@ -124,21 +124,19 @@ public final class GroupConfigs {
                         INT,
                         0,
                         atLeast(0),
-                        "How long a record that came back waits before it is delivered again, in milliseconds; twice as"
-                                + " long after each further time.")
+                        "Delay before a released record is delivered again, in milliseconds. It doubles with each further delivery.")
                 .defineInternal(
                         SHARE_RETRY_BACKOFF_MAX_MS_CONFIG,
                         INT,
                         60_000,
                         atLeast(0),
-                        "How long a record that came back waits at most, in milliseconds.")
+                        "Maximum delay before a released record is delivered again, in milliseconds.")
                 .defineInternal(
                         SHARE_ORDER_CONFIG,
                         STRING,
                         "none",
                         ValidString.in("none", BY_KEY),
-                        "With key, records of one key are delivered one after the other: the next one when the last is"
-                                + " done with.")
+                        "With key, records of one key are delivered one at a time, in offset order.")
                 .define(
                         DEAD_LETTER_TOPIC_CONFIG,
                         STRING,
@@ -150,7 +148,7 @@ public final class GroupConfigs {
                         BOOLEAN,
                         false,
                         null,
-                        "Whether dead letters keep key, value and headers. Without, they only name the record.");
+                        "Whether dead letters keep key, value and headers. Otherwise they only refer to the record.");
     }
 
     private static Validator deadLetterTopicName() {
@@ -208,7 +206,7 @@ public final class GroupConfigs {
                         STRING,
                         "sticky",
                         ValidString.in("sticky"),
-                        "The assignor of tasks; there is one.",
+                        "The task assignor; only sticky exists.",
                         same("group.streams.assignors"))
                 .define(
                         STREAMS_RACK_AWARE_TAGS_CONFIG,
@@ -250,7 +248,7 @@ public final class GroupConfigs {
                         INT,
                         assignmentIntervalMs,
                         atLeast(0),
-                        "The least time between two assignments of " + whose
+                        "Minimum time between two assignments of " + whose
                                 + ", in milliseconds. Kafka's default is 1000.",
                         same("group." + kind + ".assignment.interval.ms"));
     }

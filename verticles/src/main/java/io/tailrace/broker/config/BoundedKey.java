@@ -25,9 +25,10 @@ record BoundedKey(Key<Integer> value, Key<Integer> min, Key<Integer> max) {
         String name = groupKey.substring(dot);
         return new BoundedKey(
                 Key.integer(prefix + name, (Integer) group.defaultValue, lowest, unit, group.documentation),
-                Key.integer(prefix + ".min" + name, min, lowest, unit, "Least " + groupKey + " that a group may have."),
                 Key.integer(
-                        prefix + ".max" + name, max, lowest, unit, "Greatest " + groupKey + " that a group may have."));
+                        prefix + ".min" + name, min, lowest, unit, "Minimum " + groupKey + " that a group may set."),
+                Key.integer(
+                        prefix + ".max" + name, max, lowest, unit, "Maximum " + groupKey + " that a group may set."));
     }
 
     List<Key<?>> keys() {

@@ -11,25 +11,21 @@ public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
     static final Key<Boolean> ENABLE =
             Key.flag("log.cleaner.enable", true, "Whether topics with cleanup.policy=compact are compacted.");
     static final Key<Long> BACKOFF = Key.number(
-            "log.cleaner.backoff.ms",
-            15_000,
-            0,
-            "milliseconds",
-            "How long compaction rests when it finds nothing to do.");
+            "log.cleaner.backoff.ms", 15_000, 0, "milliseconds", "How long compaction pauses when no log needs it.");
     static final Key<Integer> MAP = Key.integer(
             "log.cleaner.dedupe.buffer.size",
             32 << 20,
             1 << 20,
             1 << 30,
             "bytes",
-            "The most memory that compaction takes for keys, outside the heap: 24 bytes and a tenth more for each. For a"
-                    + " log with more new keys, a file takes 24 bytes for each record meanwhile.");
+            "Maximum off-heap memory for compaction's key map, at 24 bytes plus 10 % per key. A log with more new keys uses"
+                    + " a temporary file of 24 bytes per record.");
     static final Key<Double> RATE = new Key<>(
             "log.cleaner.io.max.bytes.per.second",
             Type.DOUBLE,
             Double.toString(Double.MAX_VALUE),
             "a number of bytes per second, 1 or more",
-            "What compaction reads each second, at most. It writes no more than that.",
+            "Maximum read rate of compaction. It writes no more than it reads.",
             text -> {
                 double value = Double.parseDouble(text);
                 Key.require(value >= 1);

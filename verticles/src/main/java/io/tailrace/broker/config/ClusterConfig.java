@@ -60,81 +60,78 @@ public record ClusterConfig(
     static final Key<Optional<String>> LISTENER = Key.optional(
             "cluster.listener",
             "host:port, where the two ports after it are free too",
-            "Where other nodes reach this one: the metadata log at this port, membership at the next, the event bus at"
-                    + " the one after. Empty: the node is alone. Without cluster.secret, whoever reaches these ports may"
-                    + " act as a node.");
+            "Address for traffic between nodes: this port for the metadata log, the next for membership, the third for the"
+                    + " event bus. Empty means a single node. Without cluster.secret, any process that reaches these ports can act as"
+                    + " a node.");
     static final Key<Optional<String>> ADVERTISED = Key.optional(
             "cluster.advertised.host",
             "a host name or address",
-            "What other nodes are told to dial, if it is not the host of cluster.listener. Where that one binds every"
-                    + " interface: this machine's address.");
+            "Host that other nodes connect to. The default is the host of cluster.listener, or this machine's address if"
+                    + " that binds every interface.");
     static final Key<List<String>> BOOTSTRAP = Key.list(
             "controller.quorum.bootstrap.servers",
             "",
-            "host:port of cluster.listener of all nodes, with commas between them; the same list on every node",
-            "The nodes that this one looks for. Without data it joins the cluster that they are, or begins one with"
-                    + " more than half of them. A name that stands for several addresses, as a headless service's, is all"
-                    + " of these; then cluster.begin.nodes must be set.");
+            "host:port of cluster.listener of all nodes, separated by commas; the same list on every node",
+            "Nodes to contact at the start. A node without data joins their cluster, or forms one with more than half of"
+                    + " them. A name with several addresses, such as a headless service, means all of them; then cluster.begin.nodes"
+                    + " must be set.");
     static final Key<Integer> BEGIN_NODES = Key.integer(
             "cluster.begin.nodes",
             0,
             0,
             "nodes",
-            "How many nodes there are when the cluster begins: more than half of them must agree. 0: as many as"
-                    + " controller.quorum.bootstrap.servers has entries. The same on every node.");
+            "Number of nodes at the cluster's first start; more than half of them must agree. 0 means the number of entries"
+                    + " in controller.quorum.bootstrap.servers. Use the same value on all nodes.");
     static final Key<Optional<String>> SECRET = Key.password(
             "cluster.secret",
             "any text, 16 characters or more",
-            "What all nodes of the cluster know and nobody else does. Better in a file: cluster.secret.file.");
+            "Shared secret with which nodes authenticate each other. Prefer cluster.secret.file.");
     static final Key<Optional<String>> SECRET_FILE = Key.optional(
-            "cluster.secret.file", "a file", "File with the cluster's secret; white space around it does not count.");
+            "cluster.secret.file", "a file", "File with the cluster's secret. Surrounding white space is ignored.");
     static final Key<String> TLS = Key.choice(
             "cluster.tls",
             "auto",
             List.of("auto", "required", "off"),
-            "Whether nodes encrypt what they say to each other, with certificates that they make from cluster.secret, or"
-                    + " your own: listener.name.cluster.ssl.keystore.location and the like."
-                    + " auto: with all but those of releases that cannot. required: such nodes are refused. off: with"
-                    + " none.");
+            "Whether traffic between nodes is encrypted. Certificates are derived from cluster.secret, unless you set"
+                    + " listener.name.cluster.ssl.keystore.location and related keys. auto: encrypts, except with older releases that"
+                    + " cannot. required: rejects such nodes. off: never encrypts.");
     static final Key<Integer> VOTERS = Key.integer(
             "cluster.voters",
             3,
             1,
             7,
             "nodes",
-            "Nodes that vote in the metadata log: the first that come. Any minority of them may be lost. Further nodes"
-                    + " follow the log.");
+            "Number of voters of the metadata log. The first nodes to join become voters, and further nodes only follow the"
+                    + " log. The cluster survives the loss of a minority of voters.");
     static final Key<Long> HEARTBEAT = Key.number(
             "broker.heartbeat.interval.ms",
             2_000,
             10,
             "milliseconds",
-            "How often a node shows the controller that it lives. A process that ends is missed at once, and one that"
-                    + " hangs when it does not answer the controller's own messages.");
+            "How often a node sends a heartbeat to the controller. The controller notices an ended process at once, and a"
+                    + " hung one when its own messages get no response.");
     static final Key<Long> SESSION = Key.number(
             "broker.session.timeout.ms",
             6_000,
             100,
             "milliseconds",
-            "A node that is silent for so long leads nothing more; Kafka's default is 9000. One that does not"
-                    + " answer the controller has a heartbeat and a second more.");
+            "Time without a heartbeat after which a node loses its leaderships; Kafka's default is 9000. If the node does"
+                    + " not respond to the controller either, the limit is one heartbeat interval plus one second.");
     static final Key<Long> REPLICA_LAG = Key.number(
             "replica.lag.time.max.ms",
             10_000,
             100,
             "milliseconds",
-            "A follower that was not caught up for so long is out of sync. Producers with acks=all"
-                    + " wait no longer than that for one that hangs. Kafka's default is 30000.");
+            "Time after which a lagging follower leaves the in-sync replicas. Producers with acks=all wait at most this"
+                    + " long for a hung follower. Kafka's default is 30000.");
     static final Key<Boolean> REBALANCE = Key.flag(
-            "auto.leader.rebalance.enable",
-            true,
-            "Whether preferred replicas are made leaders again when they can be.");
+            "auto.leader.rebalance.enable", true, "Whether leadership returns to preferred replicas automatically.");
     static final Key<Long> REBALANCE_INTERVAL = Key.number(
             "leader.imbalance.check.interval.seconds",
             300,
             1,
             "seconds",
-            "How often it is looked whether preferred replicas lead.");
+            "How often the controller checks that preferred replicas are the leaders.");
     static final Key<Long> REPLACEMENT = Key.number(
             "node.replacement.ms",
             900_000,
@@ -145,8 +142,7 @@ public record ClusterConfig(
     static final Key<Boolean> CONTROLLED_SHUTDOWN = Key.flag(
             "controlled.shutdown.enable",
             true,
-            "Whether a node that is stopped first has what it leads moved to others; it waits 10 seconds for that at"
-                    + " most.");
+            "Whether a stopping node first hands its leaderships to other nodes. It waits at most 10 seconds for that.");
     static final Key<Long> SHUTDOWN_WAIT = Key.number(
             "controlled.shutdown.wait.ms",
             Scaling.USUAL_SHUTDOWN_WAIT_MS,

@@ -21,28 +21,26 @@ final class ConsumerGroupKeys {
             100,
             10,
             "milliseconds",
-            "How soon at the least the members of a group that has just changed are told to report, so that it settles"
-                    + " soon. The more time has passed since the change, the later, up to"
-                    + " group.consumer.heartbeat.interval.ms. Kafka has no such setting; with the value of the other one"
-                    + " both do the same.");
+            "Heartbeat interval right after a group has changed, so that rebalances end quickly. It then grows to"
+                    + " group.consumer.heartbeat.interval.ms. Kafka has no such key; set both to the same value for Kafka's behaviour.");
     static final Key<Integer> MAX_SIZE = Key.integer(
             "group.consumer.max.size",
             Integer.MAX_VALUE,
             1,
             "members",
-            "Members that a group of the new protocol may have.");
+            "Maximum members of a consumer group (KIP-848).");
     static final Key<Integer> REGEX_REFRESH = Key.integer(
             "group.consumer.regex.refresh.interval.ms",
             600_000,
             10_000,
             "milliseconds",
-            "How often topic patterns are matched anew though no topic came or went.");
+            "How often topic patterns are matched again when no topic was created or deleted.");
     static final Key<String> MIGRATION = Key.choice(
             "group.consumer.migration.policy",
             "bidirectional",
             List.of("disabled", "upgrade", "downgrade", "bidirectional"),
-            "Which way a live group may change between the classic and the new protocol. A group without members"
-                    + " always may.");
+            "Directions in which a group with members may migrate between the classic and the consumer protocol. An empty"
+                    + " group can always migrate.");
 
     static final List<Key<?>> KEYS = Stream.<List<Key<?>>>of(
                     SESSION.keys(),

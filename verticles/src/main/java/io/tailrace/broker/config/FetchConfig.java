@@ -19,21 +19,21 @@ public record FetchConfig(int maxBytes, int sessions, boolean byRack) {
     private static final String RACK_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
     static final Key<Integer> MAX_BYTES = Key.integer(
-            "fetch.max.bytes", 57_671_680, 1024, "bytes", "Most bytes of records in one answer to a fetch.");
+            "fetch.max.bytes", 57_671_680, 1024, "bytes", "Maximum bytes of records in one fetch response.");
     static final Key<Integer> SESSIONS = Key.integer(
             "max.incremental.fetch.session.cache.slots",
             1_000,
             0,
             "sessions",
-            "Incremental fetch sessions that are kept at once.");
+            "Maximum number of cached incremental fetch sessions.");
 
     static final Key<String> SELECTOR = new Key<>(
             "replica.selector.class",
             Type.STRING,
             LEADER_SELECTOR,
             "one of " + LEADER_SELECTOR + ", " + RACK_SELECTOR,
-            "Where consumers read: at leaders, or at an in-sync replica in the rack that they say they are in (client.rack, broker.rack; KIP-392)."
-                    + " To be the same on all nodes. No other class can be loaded.",
+            "Where consumers read: from leaders, or from an in-sync replica in their own rack (client.rack, broker.rack;"
+                    + " KIP-392). Use the same value on all nodes. Other classes cannot be loaded.",
             text -> {
                 Key.require(text.equals(LEADER_SELECTOR) || text.equals(RACK_SELECTOR));
                 return text;

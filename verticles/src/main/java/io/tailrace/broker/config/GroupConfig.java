@@ -49,16 +49,15 @@ public record GroupConfig(
             "milliseconds",
             "Longest session timeout that a member of a classic group may ask for.");
     static final Key<Integer> MAX_SIZE =
-            Key.integer("group.max.size", Integer.MAX_VALUE, 1, "members", "Members that a classic group may have.");
+            Key.integer("group.max.size", Integer.MAX_VALUE, 1, "members", "Maximum members of a classic group.");
     static final Key<Integer> DISCONNECT_GRACE = Key.integer(
             "group.member.disconnect.grace.ms",
             0,
             0,
             "milliseconds",
-            "A member whose connection closed is removed unless it is heard again within this time, however long its"
-                    + " session timeout is. 0 turns that off. Longer than the heartbeat interval of the members, as a"
-                    + " client that connects again is heard with its next heartbeat. Static members always have their"
-                    + " session timeout.");
+            "Time after which a member with a closed connection is removed, even if its session timeout is longer. 0"
+                    + " disables this. Set it above the members' heartbeat interval, as only the next heartbeat shows that a client"
+                    + " has reconnected. Static members always get their full session timeout.");
     static final Key<Integer> OFFSETS_PARTITIONS = Key.integer(
             "offsets.topic.num.partitions",
             50,
@@ -71,8 +70,7 @@ public record GroupConfig(
             1,
             Short.MAX_VALUE,
             "replicas",
-            "Replicas of __consumer_offsets. While there are fewer nodes it has as many as there are; the others are"
-                    + " added when nodes come.");
+            "Replicas of __consumer_offsets. In a smaller cluster it has one per node, and gets the rest when nodes join.");
     static final Key<Integer> OFFSETS_SEGMENT =
             Key.integer("offsets.topic.segment.bytes", 104_857_600, 14, "bytes", "Segment size of __consumer_offsets.");
     static final Key<Integer> OFFSETS_RETENTION = Key.integer(
@@ -80,15 +78,19 @@ public record GroupConfig(
             10_080,
             1,
             "minutes",
-            "Offsets of a group without members are dropped after so long.");
+            "How long the offsets of a group without members are kept.");
     static final Key<Long> OFFSETS_CHECK = Key.number(
             "offsets.retention.check.interval.ms",
             600_000,
             1,
             "milliseconds",
-            "How often expired offsets are looked for.");
+            "How often the coordinator checks for expired offsets.");
     static final Key<Integer> OFFSET_METADATA = Key.integer(
-            "offset.metadata.max.bytes", 4_096, 0, "bytes", "Longest text that may be committed with an offset.");
+            "offset.metadata.max.bytes",
+            4_096,
+            0,
+            "bytes",
+            "Maximum size of the metadata that is committed with an offset.");
 
     static final List<Key<?>> KEYS = List.of(
             INITIAL_DELAY,

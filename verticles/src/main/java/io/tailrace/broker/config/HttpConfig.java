@@ -61,55 +61,62 @@ public record HttpConfig(
             "http.host",
             "localhost",
             "a host name or address",
-            "Where HTTP and WebSocket listen: browsers, server-sent events, the console at /.");
+            "Host on which the node serves HTTP, WebSocket, server-sent events and the console.");
     static final Key<Integer> PORT = Key.integer(
             "http.port",
             8080,
             0,
             65_535,
             "",
-            "Port of HTTP and WebSocket; 0 to have one chosen. If the default is taken and was not set here, the node runs without.");
+            "Port for HTTP and WebSocket; 0 picks a free port. If the key is not set and the default port is in use, the"
+                    + " node runs without HTTP.");
     static final Key<List<String>> ALLOWED_ORIGINS = Key.list(
             "http.allowed.origins",
             "",
             "a list of origins such as https://example.org, or *",
-            "Pages of which other origins may use HTTP and WebSocket. Those that this node serves itself always may.");
+            "Other origins that may use HTTP and WebSocket (CORS). The node's own pages are always allowed.");
     static final Key<String> SECURITY_PROTOCOL = Key.choice(
             "http.security.protocol",
             "auto",
             List.of("auto", "plaintext", "ssl"),
-            "Whether HTTP and WebSocket are encrypted (https, wss). With auto they are if the port has a certificate of its own, listener.name.http.ssl.keystore.location; with ssl they take that of all listeners if it has none.");
+            "Whether HTTP and WebSocket use TLS (https, wss). auto: only if listener.name.http.ssl.keystore.location is"
+                    + " set. ssl: always, with the certificate of the other listeners if HTTP has none.");
     static final Key<String> AUTHENTICATION = Key.choice(
             "http.authentication",
             "none",
             List.of("none", "basic", "oidc"),
-            "Whether visitors log in, with a name and a password of the cluster: pages by what their browser asks for (Basic), Kafka clients that come by WebSocket with SASL. With oidc the console logs in at the service http.oidc.issuer instead; programs may go on to use passwords. Passwords are readable on the way unless the port is encrypted.");
+            "How HTTP clients log in. basic: with a user name and password of the cluster, by HTTP Basic or, for Kafka"
+                    + " clients over WebSocket, by SASL. oidc: the console logs in at http.oidc.issuer, and programs can still use"
+                    + " passwords. Without TLS, passwords travel unencrypted.");
     static final Key<Integer> HANDSHAKES_PER_SECOND = Key.integer(
             "http.handshakes.per.second",
             1_000,
             1,
             1_000_000,
             "connections",
-            "WebSockets that each core opens in a second when all come at once. As many wait for a second at most; others are told when to come again (503, Retry-After).");
+            "Maximum WebSocket handshakes per second and core. The same number can wait for up to a second; further clients"
+                    + " get 503 with Retry-After.");
     static final Key<Integer> HANDSHAKE_BURST = Key.integer(
             "http.handshake.burst",
             5_000,
             1,
             1_000_000,
             "connections",
-            "WebSockets that each core opens without looking at http.handshakes.per.second, after it has opened none for a while.");
+            "Handshakes per core that may exceed http.handshakes.per.second after an idle period.");
     static final Key<Boolean> COMPRESSION = Key.flag(
             "http.compression.enable",
             false,
-            "Whether records go compressed to WebSockets that offer permessage-deflate, as browsers do. What many get is compressed once. It saves bytes and costs time: for networks that are slow or dear.");
+            "Whether records are compressed for WebSockets that offer permessage-deflate, as browsers do. Records for many"
+                    + " clients are compressed once. This saves bandwidth and costs CPU: use it on slow or metered networks.");
     static final Key<Optional<String>> ADVERTISED = Key.optional(
             "http.advertised",
             "host:port",
-            "Where Kafka clients that come by WebSocket are told to find this node. If not set: the host in advertised.listeners, or else where this node listens, and http.port.");
+            "Address that the node advertises to Kafka clients over WebSocket. The default is http.port with the host of"
+                    + " advertised.listeners, or else the host that the node listens on.");
     static final Key<Optional<String>> DEVELOPMENT_TOPIC = Key.optional(
             "http.development.topic",
             "a topic name",
-            "For trying things out: GET /rest/api/producerMsg?message=hello writes a record to this topic. Off if not set.");
+            "For development: GET /rest/api/producerMsg?message=hello writes a record to this topic. Disabled if not set.");
 
     static final List<Key<?>> KEYS = Stream.concat(
                     Stream.of(

@@ -24,9 +24,9 @@ record KafkaVoters(Map<Integer, PeerAddress> nodes, Optional<PeerAddress> own) {
     static final Key<List<String>> VOTERS = Key.list(
             "controller.quorum.voters",
             "",
-            "id@host:port of all nodes, with commas between them; the same list on every node",
-            "How Kafka's files name the nodes of a cluster. It does what cluster.listener and"
-                    + " controller.quorum.bootstrap.servers do, and counts only where neither is set.");
+            "id@host:port of all nodes, separated by commas; the same list on every node",
+            "Kafka's list of voters. It replaces cluster.listener and controller.quorum.bootstrap.servers, and is used only"
+                    + " if neither is set.");
 
     private static final int FIRST_PORT = 20_000;
     private static final int PORTS = 3;

@@ -85,7 +85,7 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         return new Key<>(other, type, fallback, allowed, doc, parse);
     }
 
-    /** A list of texts with commas between them. */
+    /** A list of texts, separated by commas. */
     static Key<List<String>> list(String name, String fallback, String allowed, String doc) {
         return new Key<>(name, Type.LIST, fallback, allowed, doc, Key::split);
     }

@@ -17,30 +17,29 @@ import java.util.stream.Collectors;
  */
 public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress> advertised) {
 
-    private static final String ADDRESSES = "NAME://host:port, more than one with commas between them";
+    private static final String ADDRESSES = "NAME://host:port, separated by commas";
 
     static final Key<List<String>> LISTENERS = Key.list(
             "listeners",
             "PLAINTEXT://localhost:9092",
             ADDRESSES,
-            "Addresses to listen on. An empty host or 0.0.0.0 listens on every interface: then anyone who reaches the"
-                    + " port is let in.");
+            "Addresses to listen on. An empty host or 0.0.0.0 listens on every interface, which exposes the port to the"
+                    + " network.");
     static final Key<List<String>> ADVERTISED = Key.list(
             "advertised.listeners",
             "",
             ADDRESSES,
-            "Addresses that clients are told to connect to. A listener that is missing here tells each client the"
-                    + " address it came by.");
+            "Addresses that the node advertises to clients. A listener that is missing here advertises the address that the"
+                    + " client connected to.");
     static final Key<List<String>> PROTOCOLS = Key.list(
             "listener.security.protocol.map",
             "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
-            "NAME:PROTOCOL, more than one with commas between them; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT,"
-                    + " SASL_SSL",
+            "NAME:PROTOCOL, separated by commas; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT," + " SASL_SSL",
             "Security protocol of each listener name.");
 
     /** Listeners that only controllers use in Kafka. Here they serve clients too. */
     static final Key<List<String>> OF_CONTROLLERS =
-            Key.list("controller.listener.names", "", "names of listeners, with commas between them", "");
+            Key.list("controller.listener.names", "", "names of listeners, separated by commas", "");
 
     private static final Set<String> KNOWN = Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 

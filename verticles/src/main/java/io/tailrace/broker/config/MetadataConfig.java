@@ -22,19 +22,19 @@ public record MetadataConfig(Path dir, long snapshotBytes, long snapshotInterval
             20_971_520,
             1,
             "bytes",
-            "A metadata snapshot is taken after so many bytes of metadata records.");
+            "Bytes of metadata records after which the node takes a snapshot.");
     static final Key<Long> SNAPSHOT_INTERVAL = Key.number(
             "metadata.log.max.snapshot.interval.ms",
             3_600_000,
             0,
             "milliseconds",
-            "A metadata snapshot is taken after so long if anything changed. 0 means never for this reason.");
+            "Time after which the node takes a metadata snapshot, if anything has changed. 0 disables timed snapshots.");
 
     static final Key<Optional<String>> CLUSTER_ID = Key.matching(
             "cluster.id",
             "[A-Za-z0-9_.-]*",
             "letters, digits, - _ and .",
-            "Id of the cluster that this node begins. Data that is there keeps its id. Empty: a random one.");
+            "Id for a new cluster that this node forms. Existing data keeps its id. Empty means a random id.");
 
     static final List<Key<?>> KEYS = List.of(DIR, SNAPSHOT_BYTES, SNAPSHOT_INTERVAL, CLUSTER_ID);
 

@@ -37,74 +37,69 @@ public record NetworkConfig(
             104_857_600,
             1024,
             "bytes",
-            "Largest request that is taken; a larger one closes its connection.");
+            "Maximum size of a request. A larger request closes its connection.");
     static final Key<Long> QUEUED_MAX = Key.number(
             "queued.max.request.bytes",
             134_217_728,
             -1,
             "bytes",
-            "Bytes of requests that may wait or be in work at once, over all connections; above it sockets are not"
-                    + " read. -1 stands for the default.");
+            "Maximum bytes of queued and running requests, over all connections. Above it, the node stops reading sockets."
+                    + " -1 means the default.");
     static final Key<Integer> CONNECTION_REQUESTS = Key.integer(
             "connection.max.requests",
             64,
             1,
             "requests",
-            "Requests of one connection in work at once; above it that socket is not read.");
+            "Maximum running requests per connection. Above it, the node stops reading that socket.");
     static final Key<Integer> MAX_CONNECTIONS = Key.integer(
             "max.connections",
             Integer.MAX_VALUE,
             0,
             "connections",
-            "Connections open at once on this node. The default stands for as many as a quarter of the heap holds, at"
-                    + " 3 KiB each.");
+            "Maximum open connections on this node. With the default, the limit is a quarter of the heap at 3 KiB per"
+                    + " connection.");
     static final Key<Integer> MAX_PER_IP = Key.integer(
             "max.connections.per.ip",
             Integer.MAX_VALUE,
             0,
             "connections",
-            "Connections open at once from one address.");
+            "Maximum open connections per client address.");
     static final Key<Map<String, Integer>> PER_IP_OVERRIDES = new Key<>(
             "max.connections.per.ip.overrides",
             Type.STRING,
             "",
-            "address:connections, more than one with commas between them",
-            "Connections open at once from single addresses, instead of max.connections.per.ip.",
+            "address:connections, separated by commas",
+            "Limits for individual addresses, which override max.connections.per.ip.",
             NetworkConfig::overrides);
     static final Key<Integer> CREATION_RATE = Key.integer(
             "max.connection.creation.rate",
             Integer.MAX_VALUE,
             0,
             "connections",
-            "Connections a second that may come to this node; with listener.name.NAME. before it, to one listener."
-                    + " Those that come faster wait for their turn, up to 5 seconds; the rest is closed.");
+            "Maximum new connections per second on this node, or on one listener with the prefix listener.name.NAME. Excess"
+                    + " connections wait up to 5 seconds and are then closed.");
     static final Key<Long> IDLE = Key.number(
-            "connections.max.idle.ms",
-            600_000,
-            0,
-            "milliseconds",
-            "A connection that is silent for so long is closed.");
+            "connections.max.idle.ms", 600_000, 0, "milliseconds", "Idle time after which a connection is closed.");
     static final Key<Integer> BACKLOG = Key.integer(
-            "socket.listen.backlog.size", 1024, 1, "connections", "Connections that may wait to be accepted.");
+            "socket.listen.backlog.size", 1024, 1, "connections", "Maximum connections that wait to be accepted.");
     static final Key<Integer> DRAIN = Key.integer(
             "connections.drain.timeout.ms",
             5_000,
             0,
             "milliseconds",
-            "How long a node that stops goes on answering what is in hand or still arrives, before it cuts"
-                    + " connections.");
+            "How long a stopping node still answers running and new requests before it closes connections.");
     static final Key<Integer> SEND_BUFFER = Key.integer(
             "socket.send.buffer.bytes",
             -1,
             -1,
             "bytes",
-            "Send buffer of each socket. -1 leaves it to the system, which adapts it.");
+            "Send buffer of each socket. With -1, the operating system tunes it.");
     static final Key<Integer> RECEIVE_BUFFER = Key.integer(
             "socket.receive.buffer.bytes",
             -1,
             -1,
             "bytes",
-            "Receive buffer of each socket. -1 leaves it to the system, which adapts it.");
+            "Receive buffer of each socket. With -1, the operating system tunes it.");
 
     static final List<Key<?>> KEYS = List.of(
             REQUEST_MAX,

@@ -21,12 +21,12 @@ public record NodeConfig(int id, Optional<String> rack, boolean stores, int shar
             1,
             -1,
             "",
-            "Number of this node, unique in the cluster and never changed. -1: the number in the name of its container or"
-                    + " pod. Kafka's older broker.id is read too.");
+            "Id of this node, unique in the cluster. It must never change. -1 takes the number from the name of the"
+                    + " container or pod. Kafka's older broker.id is read too.");
     static final Key<Optional<String>> RACK = Key.optional(
             "broker.rack",
             "any text",
-            "Where this node stands: replicas are spread over racks, and consumers may read from their own.");
+            "Rack of this node. Replicas are spread over racks, and consumers can read from their own rack.");
     static final Key<String> STORAGE = Key.choice(
             "node.storage",
             "partitions",
@@ -34,12 +34,7 @@ public record NodeConfig(int id, Optional<String> rack, boolean stores, int shar
             "none: this node serves clients, browsers and the console, but keeps no partitions. It needs no volume, and may be"
                     + " added and removed at any time. With node.id=-1, its id is 1000 above the number in its name.");
     static final Key<Integer> SHARDS = Key.integer(
-            "shards",
-            0,
-            0,
-            1024,
-            "threads",
-            "Threads that own the partitions, each its share of them. 0 means one for each two cores.");
+            "shards", 0, 0, 1024, "threads", "Number of threads that own partitions. 0 means one for every two cores.");
 
     static final List<Key<?>> KEYS = List.of(ID, RACK, STORAGE, SHARDS);
 

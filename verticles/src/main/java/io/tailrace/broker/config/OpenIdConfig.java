@@ -20,22 +20,24 @@ public record OpenIdConfig(
     private static final Key<Optional<String>> ISSUER = Key.optional(
             "http.oidc.issuer",
             "an address that begins with https:// or http://",
-            "The log-in service for http.authentication=oidc, as it calls itself in its tokens. It tells where its pages and keys are.");
+            "Issuer of the OpenID Connect provider for http.authentication=oidc, exactly as its tokens name it. The node"
+                    + " discovers the provider's endpoints and keys there.");
     private static final Key<Optional<String>> CLIENT_ID = Key.optional(
             "http.oidc.client.id",
             "a name that the log-in service knows",
-            "What this cluster is called at the log-in service. Tokens for others do not count.");
+            "Client id of this cluster at the OpenID Connect provider. Tokens for other clients are rejected.");
     private static final Key<Optional<String>> CLIENT_SECRET = Key.password(
-            "http.oidc.client.secret", "What the log-in service gave this cluster for a password, if it did.");
+            "http.oidc.client.secret", "Client secret of this cluster at the OpenID Connect provider, if it has one.");
     private static final Key<String> SCOPE = Key.text(
             "http.oidc.scope",
             "openid profile",
-            "openid, and other words with spaces between them",
-            "What to ask the log-in service for. Some name a user's groups only if asked for them.");
+            "openid, and other words, separated by spaces",
+            "Scopes to request. Some providers include a user's groups only with an extra scope.");
     private static final Key<Optional<String>> CALLBACK = Key.optional(
             "http.oidc.callback.url",
             "an address that ends with /login",
-            "Where the log-in service sends browsers back. If not set: /login at the address by which they came. Behind a proxy that encrypts, set it.");
+            "Redirect URL after the login. The default is /login at the address that the browser used. Set it behind a"
+                    + " proxy that terminates TLS.");
 
     static final List<Key<?>> KEYS = List.of(ISSUER, CLIENT_ID, CLIENT_SECRET, SCOPE, CALLBACK);
 

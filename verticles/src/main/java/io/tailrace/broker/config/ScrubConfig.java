@@ -10,22 +10,21 @@ public record ScrubConfig(boolean isEnabled, ScrubRules rules) {
     static final Key<Boolean> ENABLE = Key.flag(
             "log.scrub.enable",
             true,
-            "Whether segments that are not written any more are read now and then, to find corrupt records"
-                    + " while there are other replicas.");
+            "Whether the node periodically reads closed segments, to find corrupt records while other replicas can still"
+                    + " repair them.");
     static final Key<Long> INTERVAL = Key.number(
             "log.scrub.interval.ms",
             604_800_000,
             1,
             "milliseconds",
-            "How long to rest when all segments have been looked at. The first look begins five minutes after the"
-                    + " start, or after this if it is less.");
+            "Pause between two scans of all segments. The first scan begins five minutes after the start, or after this"
+                    + " time if it is shorter.");
     static final Key<Long> RATE = Key.number(
             "log.scrub.io.max.bytes.per.second",
             10_485_760,
             1,
             "bytes per second",
-            "What is read each second, at most, to look for corruption. A corrupt log is copied again at"
-                    + " this rate, too.");
+            "Maximum read rate of the scan for corruption. A corrupt log is copied again at this rate, too.");
 
     static final List<Key<?>> KEYS = List.of(ENABLE, INTERVAL, RATE);
 

@@ -76,44 +76,49 @@ public record SecurityConfig(
     private static final Key<List<String>> ENABLED = Key.list(
             "sasl.enabled.mechanisms",
             "SCRAM-SHA-256,SCRAM-SHA-512",
-            "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, with commas between them",
-            "How clients log in to listeners of the protocols SASL_PLAINTEXT and SASL_SSL. Users with passwords are made with kafka-configs.sh; OAUTHBEARER takes tokens of your own log-in service.");
+            "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, separated by commas",
+            "SASL mechanisms of SASL_PLAINTEXT and SASL_SSL listeners. Create users with kafka-configs.sh. OAUTHBEARER"
+                    + " accepts tokens of your identity provider.");
     private static final Key<Long> LONGEST_LOGIN = Key.number(
             "connections.max.reauth.ms",
             0,
             0,
             "milliseconds",
-            "After which a client has to log in again on its connection; 0 for never. A login with a token ends with the token anyhow.");
+            "Time after which a connection must authenticate again; 0 for never. A login with a token always ends when the"
+                    + " token expires.");
     private static final Key<Optional<String>> AUTHORIZER = Key.optional(
             "authorizer.class.name",
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "Whether the rules of kafka-acls.sh count. Without it everybody may do everything.");
+            "Enables ACLs (kafka-acls.sh). If it is not set, every client may do everything.");
     private static final Key<Optional<String>> SUPER_USERS = Key.optional(
-            "super.users", "principals such as User:admin, with semicolons between them", "Who may do everything.");
+            "super.users",
+            "principals such as User:admin, separated by semicolons",
+            "Principals that bypass all ACLs.");
     private static final Key<Boolean> OPEN =
-            Key.flag("allow.everyone.if.no.acl.found", false, "Whether everybody may use what no rule is about.");
+            Key.flag("allow.everyone.if.no.acl.found", false, "Whether a resource without ACLs is open to all users.");
 
     private static final Key<Boolean> AUDIT = Key.flag(
             "audit.enable",
             false,
-            "Whether each refusal and each change by an administrator is written to the topic __audit, which only super"
-                    + " users may read, and those whom a rule for just this name allows it. The same on every node.");
+            "Whether denied requests and administrative changes are written to the topic __audit. Reading it needs a super"
+                    + " user, or an ACL with exactly that name. Use the same value on all nodes.");
 
     private static final Key<Optional<String>> TOKEN_SECRET = Key.password(
             "delegation.token.secret.key",
-            "What the passwords of delegation tokens are made with; the same on all nodes. Without it there are no tokens.");
+            "Secret from which the passwords of delegation tokens are derived; the same on all nodes. If it is not set,"
+                    + " delegation tokens are disabled.");
     private static final Key<Long> TOKEN_LIFETIME = Key.number(
             "delegation.token.max.lifetime.ms",
             604_800_000,
             1,
             "milliseconds",
-            "After that a delegation token cannot be renewed.");
+            "Maximum lifetime of a delegation token, including renewals.");
     private static final Key<Long> TOKEN_EXPIRY = Key.number(
             "delegation.token.expiry.time.ms",
             86_400_000,
             1,
             "milliseconds",
-            "A delegation token that is not renewed for so long is good no longer.");
+            "Time after which a delegation token expires unless it is renewed.");
 
     /** PLAIN's users on this node; only for a listener and mechanism. */
     private static final Key<Optional<String>> JAAS = Key.password(SaslConfigs.SASL_JAAS_CONFIG, "");

@@ -26,7 +26,7 @@ public record ShareConfig(
     private static final BoundedKey ASSIGNMENT =
             BoundedKey.of(GroupConfigs.SHARE_ASSIGNMENT_INTERVAL_MS_CONFIG, 0, 0, 15_000, "milliseconds");
     static final Key<Integer> MAX_SIZE =
-            Key.integer("group.share.max.size", 200, 1, "members", "Members that a share group may have.");
+            Key.integer("group.share.max.size", 200, 1, "members", "Maximum members of a share group.");
     private static final BoundedKey LOCK =
             BoundedKey.of(GroupConfigs.SHARE_RECORD_LOCK_DURATION_MS_CONFIG, 1_000, 15_000, 60_000, "milliseconds");
     private static final BoundedKey DELIVERIES =
@@ -38,17 +38,17 @@ public record ShareConfig(
             2_000,
             1,
             "sessions",
-            "Members of share groups that may read from this node at the same time.");
+            "Maximum share sessions on this node. A member needs one to read from the node.");
     static final Key<Boolean> DEAD_LETTER_CREATION = Key.flag(
             "errors.deadletterqueue.auto.create.topics.enable",
             false,
-            "Whether the topic that a share group names for its dead letters is created when it is missing.");
+            "Whether a missing dead letter topic of a share group is created automatically.");
     static final Key<String> DEAD_LETTER_PREFIX = new Key<>(
             "errors.deadletterqueue.topic.name.prefix",
             Type.STRING,
             "dlq.",
             "any text",
-            "What the names of topics for dead letters begin with. If it is empty, they may have any name.",
+            "Required name prefix of dead letter topics. Empty allows any name.",
             text -> text);
     static final Key<Integer> STATE_PARTITIONS = Key.integer(
             "share.coordinator.state.topic.num.partitions",
@@ -61,10 +61,8 @@ public record ShareConfig(
             2,
             1,
             "replicas",
-            "Replicas of __share_group_state that must have an acknowledgement before it counts: its"
-                    + " min.insync.replicas. As many as there are, if there are fewer. Where"
-                    + " share.coordinator.state.topic.replication.factor is 2 and this is not set, 1 is enough, so that"
-                    + " one node may be missing.");
+            "min.insync.replicas of __share_group_state, at most its number of replicas. If this is not set and"
+                    + " share.coordinator.state.topic.replication.factor is 2, the value is 1, so that one node can be down.");
     static final Key<Integer> STATE_SEGMENT = Key.integer(
             "share.coordinator.state.topic.segment.bytes",
             104_857_600,
@@ -77,9 +75,7 @@ public record ShareConfig(
             1,
             Short.MAX_VALUE,
             "replicas",
-            "Replicas of __share_group_state. While there are fewer nodes it has as many as there are; the"
-                    + " others are"
-                    + " added when nodes come.");
+            "Replicas of __share_group_state. In a smaller cluster it has one per node, and gets the rest when nodes join.");
 
     static final List<Key<?>> KEYS = Stream.<List<Key<?>>>of(
                     SESSION.keys(),

@@ -17,17 +17,21 @@ public record StorageConfig(
     static final Key<List<String>> DIRS = Key.list(
             "log.dirs",
             "data",
-            "directories with commas between them",
+            "directories, separated by commas",
             "Directories for the data. Kafka's older log.dir is read too.");
     static final Key<Long> MIN_FREE = Key.number(
             "log.dir.min.free.bytes",
             268_435_456,
             0,
             "bytes",
-            "With less than this free in a directory, producers to it get a retriable error; consumers go on. On btrfs and ZFS at "
-                    + "least 64 MiB stay free, as these file systems need space even to shorten a file.");
+            "Minimum free space per directory. Below it, producers get a retriable error, and consumers continue. On btrfs"
+                    + " and ZFS at least 64 MiB stay free, as these file systems need space even to shorten a file.");
     static final Key<Long> RETENTION_CHECK = Key.number(
-            "log.retention.check.interval.ms", 300_000, 1, "milliseconds", "How often old segments are looked for.");
+            "log.retention.check.interval.ms",
+            300_000,
+            1,
+            "milliseconds",
+            "How often the node checks for segments that retention can delete.");
 
     static final List<Key<?>> KEYS = Stream.concat(
                     Stream.of(DIRS, MIN_FREE, RETENTION_CHECK),

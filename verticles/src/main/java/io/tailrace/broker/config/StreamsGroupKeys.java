@@ -16,16 +16,20 @@ final class StreamsGroupKeys {
             BoundedKey.of(GroupConfigs.STREAMS_HEARTBEAT_INTERVAL_MS_CONFIG, 1, 5_000, 15_000, "milliseconds");
     private static final BoundedKey ASSIGNMENT =
             BoundedKey.of(GroupConfigs.STREAMS_ASSIGNMENT_INTERVAL_MS_CONFIG, 0, 0, 15_000, "milliseconds");
-    static final Key<Integer> MAX_SIZE =
-            Key.integer("group.streams.max.size", Integer.MAX_VALUE, 1, "members", "Members that a group may have.");
+    static final Key<Integer> MAX_SIZE = Key.integer(
+            "group.streams.max.size", Integer.MAX_VALUE, 1, "members", "Maximum members of a streams group.");
     static final Key<Integer> STANDBYS = Key.integer(
             "group.streams.num.standby.replicas",
             0,
             0,
             "replicas",
-            "Copies of the state of each task, kept by other instances than the one that runs the task.");
+            "Standby replicas of each task's state, kept on instances that do not run the task.");
     static final Key<Integer> MAX_STANDBYS = Key.integer(
-            "group.streams.max.standby.replicas", 2, 0, "replicas", "Most copies that a group may be given.");
+            "group.streams.max.standby.replicas",
+            2,
+            0,
+            "replicas",
+            "Maximum streams.num.standby.replicas that a group may set.");
     static final Key<Integer> INITIAL_DELAY = Key.integer(
             "group.streams.initial.rebalance.delay.ms",
             3_000,
@@ -37,19 +41,20 @@ final class StreamsGroupKeys {
             2,
             0,
             "replicas",
-            "Tasks of a group whose state is copied at a time before they move to another instance. 0: tasks move at once.");
+            "Maximum tasks per group that warm up their state on another instance before they move there. With 0, tasks"
+                    + " move at once.");
     static final Key<Long> RECOVERY_LAG = Key.number(
             "group.streams.acceptable.recovery.lag",
             10_000,
             0,
             "offsets",
-            "How many records of its changelogs a copy may lack when its task moves.");
+            "Maximum changelog lag of a warm-up replica when its task moves.");
     static final Key<Integer> TASK_OFFSET_INTERVAL = Key.integer(
             "group.streams.task.offset.interval.ms",
             60_000,
             1,
             "milliseconds",
-            "How often members report how far their copies are. A copy that is done is reported at once.");
+            "How often members report the progress of their replicas. A replica that has caught up is reported at once.");
 
     static final List<Key<?>> KEYS = Stream.<List<Key<?>>>of(
                     SESSION.keys(),

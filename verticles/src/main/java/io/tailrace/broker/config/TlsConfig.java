@@ -41,44 +41,44 @@ public record TlsConfig(
     private static final String STORES = "JKS, PKCS12 or PEM";
 
     private static final Key<String> KEYSTORE_TYPE =
-            Key.text("ssl.keystore.type", "JKS", STORES, "What the file of the node's own key and certificate is.");
+            Key.text("ssl.keystore.type", "JKS", STORES, "Format of the key store.");
     private static final Key<Optional<String>> KEYSTORE = Key.optional(
             "ssl.keystore.location",
             "a file",
-            "The node's own key and certificate, for listeners of the protocols SSL and SASL_SSL.");
+            "Key store with the node's private key and certificate, for SSL and SASL_SSL listeners.");
     private static final Key<Optional<String>> KEYSTORE_PASSWORD =
-            Key.password("ssl.keystore.password", "Password of that file.");
+            Key.password("ssl.keystore.password", "Password of the key store.");
     private static final Key<Optional<String>> KEY_PASSWORD =
-            Key.password("ssl.key.password", "Password of the key in it, if it has another.");
+            Key.password("ssl.key.password", "Password of the private key, if it differs from the key store's.");
     private static final Key<Optional<String>> KEY_PEM =
-            Key.password("ssl.keystore.key", "The key itself as PEM, instead of a file.");
-    private static final Key<Optional<String>> CHAIN_PEM = Key.password(
-            "ssl.keystore.certificate.chain", "The certificate and those above it as PEM, beside that key.");
+            Key.password("ssl.keystore.key", "Private key as PEM, instead of a key store.");
+    private static final Key<Optional<String>> CHAIN_PEM =
+            Key.password("ssl.keystore.certificate.chain", "Certificate chain as PEM, for ssl.keystore.key.");
     private static final Key<String> TRUSTSTORE_TYPE =
-            Key.text("ssl.truststore.type", "JKS", STORES, "What the file of trusted certificates is.");
-    private static final Key<Optional<String>> TRUSTSTORE =
-            Key.optional("ssl.truststore.location", "a file", "Certificates by which those of clients are checked.");
+            Key.text("ssl.truststore.type", "JKS", STORES, "Format of the trust store.");
+    private static final Key<Optional<String>> TRUSTSTORE = Key.optional(
+            "ssl.truststore.location", "a file", "Trust store with the certificates that verify client certificates.");
     private static final Key<Optional<String>> TRUSTSTORE_PASSWORD =
-            Key.password("ssl.truststore.password", "Password of that file.");
+            Key.password("ssl.truststore.password", "Password of the trust store.");
     private static final Key<Optional<String>> TRUSTED_PEM =
             Key.password("ssl.truststore.certificates", "Trusted certificates as PEM, instead of a file.");
     private static final Key<String> CLIENT_AUTH = Key.choice(
             "ssl.client.auth",
             "none",
             List.of("none", "requested", "required"),
-            "Whether clients show a certificate. On listeners of the protocol SSL it names them to the rules of access.");
-    private static final Key<List<String>> PROTOCOLS = Key.list(
-            "ssl.enabled.protocols", "TLSv1.2,TLSv1.3", "TLSv1.2 and TLSv1.3", "Versions of TLS that are spoken.");
+            "Whether clients must present a certificate. On SSL listeners, the certificate gives the principal for ACLs.");
+    private static final Key<List<String>> PROTOCOLS =
+            Key.list("ssl.enabled.protocols", "TLSv1.2,TLSv1.3", "TLSv1.2 and TLSv1.3", "Enabled TLS versions.");
     private static final Key<List<String>> SUITES = Key.list(
             "ssl.cipher.suites",
             "",
             "names as the JVM has them",
-            "Cipher suites to offer. Empty for the JVM's own choice.");
+            "Enabled cipher suites. Empty means the JVM's defaults.");
     private static final Key<String> NAMES = Key.text(
             "ssl.principal.mapping.rules",
             "DEFAULT",
             "rules as in Kafka",
-            "How the holder of a certificate is called. DEFAULT is the whole distinguished name.");
+            "Rules that map a certificate to a principal. DEFAULT uses the whole distinguished name.");
 
     static final List<Key<?>> KEYS = List.of(
             KEYSTORE_TYPE,

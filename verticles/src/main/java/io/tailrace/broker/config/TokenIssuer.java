@@ -33,36 +33,38 @@ public record TokenIssuer(
     private static final Key<Optional<String>> KEYS_AT = Key.optional(
             "sasl.oauthbearer.jwks.endpoint.url",
             "an address that begins with https://, http:// or file:",
-            "Where the public keys of the issuer of tokens are, for the mechanism OAUTHBEARER.");
+            "Address of the token issuer's public keys (JWKS), for OAUTHBEARER.");
     private static final Key<Optional<String>> NAME = Key.optional(
-            "sasl.oauthbearer.expected.issuer", "the issuer as it stands in its tokens", "Whose tokens are taken.");
+            "sasl.oauthbearer.expected.issuer",
+            "the issuer exactly as its tokens name it",
+            "Issuer that a token must name (claim iss).");
     private static final Key<List<String>> AUDIENCE = Key.list(
             "sasl.oauthbearer.expected.audience",
             "",
-            "names with commas between them",
-            "Whom a token must be for, so that tokens for other services are of no use here.");
+            "names, separated by commas",
+            "Accepted audiences (claim aud). The node rejects tokens for other services.");
     private static final Key<String> NAME_CLAIM = Key.text(
             "sasl.oauthbearer.sub.claim.name",
             "sub",
             "the name of a claim",
-            "Which part of a token names the user: sub, or one that people can read, such as preferred_username.");
+            "Claim with the user name: sub, or a readable one such as preferred_username.");
     private static final Key<String> GROUPS_CLAIM = Key.text(
             "sasl.oauthbearer.groups.claim.name",
             "groups",
             "the name of a claim, with dots for one within another",
-            "Which part of a token names the user's groups, for rules for Group:NAME: groups, or realm_access.roles.");
+            "Claim with the user's groups, such as groups or realm_access.roles. ACLs name them as Group:NAME.");
     private static final Key<Integer> SKEW = Key.integer(
             "sasl.oauthbearer.clock.skew.seconds",
             30,
             0,
             "seconds",
-            "How much the clocks of issuer and node may differ.");
+            "Allowed difference between the clocks of issuer and node.");
     private static final Key<Long> REFRESH = Key.number(
             "sasl.oauthbearer.jwks.endpoint.refresh.ms",
             3_600_000,
             1_000,
             "milliseconds",
-            "How often the issuer's keys are fetched anew. A token with an unknown key has them fetched at once.");
+            "How often the node fetches the issuer's keys. A token with an unknown key triggers a fetch at once.");
 
     /** Kafka files name the class that checks tokens; there it is needed, here it is always the same. */
     private static final Key<Optional<String>> HANDLER =

@@ -15,18 +15,18 @@ import java.util.Map;
 public record TopicConfig(
         int partitions, short replicationFactor, boolean autoCreate, boolean deletable, Map<String, String> defaults) {
 
-    static final Key<Integer> PARTITIONS = Key.integer(
-            "num.partitions", 1, 1, "partitions", "Partitions of a topic that is created without a number of its own.");
+    static final Key<Integer> PARTITIONS =
+            Key.integer("num.partitions", 1, 1, "partitions", "Default number of partitions of a new topic.");
     static final Key<Integer> REPLICATION = Key.integer(
             "default.replication.factor",
             3,
             1,
             Short.MAX_VALUE,
             "replicas",
-            "Replicas of a topic that is created without a number of its own. While there are fewer nodes, it has fewer;"
-                    + " it gets the others when nodes join.");
+            "Default number of replicas of a new topic. In a smaller cluster the topic has fewer, and gets the rest when"
+                    + " nodes join.");
     static final Key<Boolean> AUTO_CREATE =
-            Key.flag("auto.create.topics.enable", true, "Whether a client that asks for an unknown topic creates it.");
+            Key.flag("auto.create.topics.enable", true, "Whether a request for an unknown topic creates the topic.");
     static final Key<Boolean> DELETABLE = Key.flag("delete.topic.enable", true, "Whether topics can be deleted.");
 
     static final List<Key<?>> KEYS = List.of(PARTITIONS, REPLICATION, AUTO_CREATE, DELETABLE);

@@ -24,13 +24,13 @@ public record TransactionConfig(
             604_800_000,
             1,
             "milliseconds",
-            "A transactional id that is unused for so long is forgotten.");
+            "Time after which an unused transactional id expires.");
     static final Key<Integer> PRODUCER_EXPIRATION = Key.integer(
             "producer.id.expiration.ms",
             86_400_000,
             1,
             "milliseconds",
-            "A partition forgets an idempotent producer that is silent for so long.");
+            "Time after which a partition drops the state of an inactive idempotent producer.");
     static final Key<Integer> STATE_PARTITIONS = Key.integer(
             "transaction.state.log.num.partitions",
             50,
@@ -43,16 +43,14 @@ public record TransactionConfig(
             1,
             Short.MAX_VALUE,
             "replicas",
-            "Replicas of __transaction_state. While there are fewer nodes it has as many as there are; the others are"
-                    + " added when nodes come.");
+            "Replicas of __transaction_state. In a smaller cluster it has one per node, and gets the rest when nodes join.");
     static final Key<Integer> STATE_MIN_ISR = Key.integer(
             "transaction.state.log.min.isr",
             2,
             1,
             "replicas",
-            "Replicas of __transaction_state that must have an outcome before it counts: its min.insync.replicas. As"
-                    + " many as there are, if there are fewer. Where transaction.state.log.replication.factor is 2 and"
-                    + " this is not set, 1 is enough, so that one node may be missing.");
+            "min.insync.replicas of __transaction_state, at most its number of replicas. If this is not set and"
+                    + " transaction.state.log.replication.factor is 2, the value is 1, so that one node can be down.");
     static final Key<Integer> STATE_SEGMENT = Key.integer(
             "transaction.state.log.segment.bytes", 104_857_600, 14, "bytes", "Segment size of __transaction_state.");
 

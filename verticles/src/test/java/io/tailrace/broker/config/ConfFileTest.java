@@ -46,13 +46,11 @@ class ConfFileTest {
 
     private static String render() {
         StringBuilder text = new StringBuilder();
-        text.append(
-                        "# Tailrace's configuration: every key there is, with its default. Remove the # before a key to set it.\n")
+        text.append("# Tailrace's configuration: every key with its default. Remove the # before a key to set it.\n")
                 .append(
                         "# Names and meanings are Apache Kafka's where Kafka has them; a Kafka server.properties works as it is.\n")
-                .append("# A variable of the environment goes before this file: TAILRACE_LOG_DIRS sets log.dirs.\n")
-                .append(
-                        "# The command line goes before both: bin/tailrace start --override log.dirs=/var/lib/tailrace\n")
+                .append("# Environment variables override this file: TAILRACE_LOG_DIRS sets log.dirs.\n")
+                .append("# The command line overrides both: bin/tailrace start --override log.dirs=/var/lib/tailrace\n")
                 .append("# This file is checked against the code by ConfFileTest.\n");
         for (KnownKeys.Section section : KnownKeys.SECTIONS) {
             text.append("\n#### ").append(section.title()).append("\n");
