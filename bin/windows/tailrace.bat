@@ -27,7 +27,7 @@ if "%~1"=="start" set "kind=broker"
 if "%~1"=="kafka-server-start" set "kind=broker"
 if "%~1"=="bench" set "kind=bench"
 if "%~1"=="restore" set "kind=restore"
-rem The JVM refuses a heap that is to be smaller than the one it begins with.
+rem The JVM refuses a maximum heap below the initial heap.
 set "given= %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS%"
 set "given=%given:"=%"
 set "others=%given:-Xmx=%"

@@ -42,8 +42,8 @@ import picocli.CommandLine.Spec;
             "Without --self and --against it measures the broker at " + BenchCommand.USUAL
                     + ". If there is none, or with --peer, it starts"
                     + " both, on free ports and empty disks, and removes them at the end.",
-            "Brokers and load have cores of their own, and brokers take turns in the order A B B A, so that a noisy"
-                    + " neighbour weighs on both.",
+            "Brokers and load run on separate cores. Brokers run in the order A B B A, so that background noise affects"
+                    + " both.",
             "Where a pid is known, CPU seconds, memory and open files of that process are measured too."
         })
 public final class BenchCommand implements Callable<Integer> {

@@ -15,7 +15,7 @@ final class CompletionCommand {
         return List.of(new Verb(
                 "completion",
                 "SHELL",
-                "Prints what has bash, zsh or fish complete commands. Such as: source <(tailrace completion bash)",
+                "Prints a completion script for bash, zsh or fish. Example: source <(tailrace completion bash)",
                 CompletionCommand::print));
     }
 

@@ -27,23 +27,19 @@ final class Consume {
         return List.of(new Verb(
                 "consume",
                 "TOPIC",
-                "Prints the records of a topic, and those that come.",
+                "Prints the records of a topic, and waits for new ones.",
                 Consume::run,
                 Option.of(
                                 "-f --from",
                                 "WHERE",
-                                Moment.FORMS
-                                        + ", an offset (42), or so many records before the end (-100); earliest if not told")
+                                Moment.FORMS + ", an offset (42), or a count before the end (-100); default: earliest")
                         .elsewhere("-o --offset"),
-                Option.of("-p --partition", "N", "only this one"),
-                Option.of("-K --key-separator", "TEXT", "print keys too, with this after them; \\t is a tab"),
-                Option.of(
-                        "-g --group",
-                        "NAME",
-                        "share the topic with the members of a group, and go on where it stopped"),
-                Option.of("-n --count", "N", "end after so many").elsewhere("-c --num --max-messages"),
-                Option.flag("--from-beginning", "as it is if nothing else is told"),
-                Option.flag("-e --end", "end with the last record that is there now")));
+                Option.of("-p --partition", "N", "only this partition"),
+                Option.of("-K --key-separator", "TEXT", "print keys too, followed by this separator; \\t is a tab"),
+                Option.of("-g --group", "NAME", "read as a member of this group, from its committed offsets"),
+                Option.of("-n --count", "N", "stop after this many records").elsewhere("-c --num --max-messages"),
+                Option.flag("--from-beginning", "start at the first record (the default)"),
+                Option.flag("-e --end", "stop at the current end of the topic")));
     }
 
     private static int run(TypedCommand call) {

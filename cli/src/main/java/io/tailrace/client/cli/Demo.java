@@ -36,7 +36,7 @@ final class Demo {
                         + " and log lines go to topics that begin with demo-, and are deleted after a day. Of two"
                         + " groups, demo-billing keeps up and demo-reports falls behind.",
                 Demo::run,
-                Option.of("-n --count", "N", "end after so many records")));
+                Option.of("-n --count", "N", "stop after this many records")));
     }
 
     private static int run(TypedCommand call) {

@@ -24,9 +24,9 @@ import picocli.CommandLine.Option;
             "for its key. tokens: the same, by a token that opens the key. starved: a tenth of the clients grants no"
                     + " credit.",
             "broadcast: 1 KiB, four a second, to all. filtered: the same by one filter.",
-            "reconnect: all connections break at once and resume. silent: nobody grants credit beside a topic at full"
+            "reconnect: all connections break at once and resume. silent: no client grants credit beside a topic at full"
                     + " rate, for as",
-            "long as --seconds says (600 for ten minutes), by turns with a topic that nobody subscribes to.",
+            "long as --seconds says (600 for ten minutes), alternating with a topic without subscribers.",
             "A record that is missing, comes twice or out of order fails the run.",
             "",
             "Each client takes an open file in this process and one in the broker: see ulimit -n. Give the pid for CPU"
@@ -77,7 +77,7 @@ public final class GatewayBenchCommand implements Callable<Integer> {
             names = "--full-rate",
             defaultValue = "20000",
             paramLabel = "N",
-            description = "records a second where nobody reads (${DEFAULT-VALUE})")
+            description = "records per second in the scenario silent (${DEFAULT-VALUE})")
     private double fullRate = 20_000;
 
     @Option(
@@ -86,7 +86,7 @@ public final class GatewayBenchCommand implements Callable<Integer> {
             paramLabel = "MS",
             description = {
                 "how long the producer waits for more to go with a record that has one reader (${DEFAULT-VALUE});",
-                "0 for latency; 5, Kafka's own, to tell the gateway's CPU from that of taking the records in"
+                "0 for latency; 5, Kafka's default, to separate the gateway's CPU from that of producing"
             })
     private int linger;
 
@@ -94,13 +94,13 @@ public final class GatewayBenchCommand implements Callable<Integer> {
             names = "--seconds",
             defaultValue = "20",
             paramLabel = "N",
-            description = "that each scenario is measured, after a quarter of it to warm up (${DEFAULT-VALUE})")
+            description = "how long each scenario is measured, after a quarter of that to warm up (${DEFAULT-VALUE})")
     private int seconds = 20;
 
     @Option(
             names = "--compress",
             description = {
-                "have the WebSockets offer permessage-deflate, as browsers do; the broker takes it with",
+                "offer permessage-deflate, as browsers do; the broker accepts it with",
                 "http.compression.enable=true. Clients take more of the machine then: compare the CPU of the broker,"
                         + " and bytes"
             })

@@ -36,19 +36,22 @@ final class GroupChanges {
                 new Verb(
                         "groups reset",
                         "GROUP",
-                        "Has a group go on from another place. Shows what would change; --yes does it.",
+                        "Resets the offsets of a group. Shows what would change; --yes applies it.",
                         GroupChanges::reset,
-                        Option.of("--to", "WHERE", Moment.FORMS + ", an offset (42), or so many records (-100, +100)"),
+                        Option.of(
+                                "--to",
+                                "WHERE",
+                                Moment.FORMS + ", an offset (42), or a number of records (-100, +100)"),
                         Option.of(
                                 "-t --topic",
                                 "TOPIC[:N]",
                                 "only this topic, or this partition of it; may be one that the group has not read"),
                         Option.flag("-y --execute --yes", "do it")),
-                new Verb("groups delete", "GROUP...", "Deletes groups, and where they were.", GroupChanges::delete),
+                new Verb("groups delete", "GROUP...", "Deletes groups and their offsets.", GroupChanges::delete),
                 new Verb(
                         "groups delete-offsets",
                         "GROUP TOPIC[:N]...",
-                        "Forgets where a group was in a topic, or in a partition.",
+                        "Deletes a group's offsets in a topic or a partition.",
                         GroupChanges::deleteOffsets));
     }
 

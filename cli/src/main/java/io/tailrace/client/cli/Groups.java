@@ -39,15 +39,10 @@ final class Groups {
                 new Verb(
                         "groups",
                         "[GROUP]",
-                        "Lists consumer groups, the one that is farthest behind first. With a name: who has which"
-                                + " partition, and how many records are left.",
+                        "Lists consumer groups, largest lag first. With a name: the member and the lag of each partition.",
                         call -> call.words().isEmpty() ? list(call) : show(call)),
                 new Verb("groups list", "", "Lists consumer groups.", Groups::list),
-                new Verb(
-                        "groups describe",
-                        "GROUP",
-                        "Shows who has which partition, and how far behind.",
-                        Groups::show));
+                new Verb("groups describe", "GROUP", "Shows the member and the lag of each partition.", Groups::show));
     }
 
     private record Row(GroupMembers group, long behind) {}

@@ -24,7 +24,7 @@ final class Nodes {
 
     static List<Verb> verbs() {
         return List.of(
-                new Verb("nodes", "", "Lists the nodes of the cluster, and what they lead and hold.", Nodes::list));
+                new Verb("nodes", "", "Lists the nodes of the cluster, with their leaders and replicas.", Nodes::list));
     }
 
     private static int list(TypedCommand call) {

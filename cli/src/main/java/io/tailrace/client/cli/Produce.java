@@ -63,13 +63,13 @@ final class Produce {
         return List.of(new Verb(
                 "produce",
                 "TOPIC [FILE]",
-                "Writes each line of a file, or of what is typed, as a record. Ends when all are acknowledged. With"
-                        + " --json, it reads records as consume --json prints them, or an array of them.",
+                "Writes each line of a file or of standard input as a record. Ends when all are acknowledged. With --json, it"
+                        + " reads records as consume --json prints them, or an array of them.",
                 call -> new Produce(call).run(),
                 Option.of("-k --key", "KEY", "of all records"),
-                Option.of("-K --key-separator", "TEXT", "what is before it in a line is the key; \\t is a tab"),
+                Option.of("-K --key-separator", "TEXT", "separates key and value in each line; \\t is a tab"),
                 Option.of("-H --header", "NAME=VALUE", "of all records"),
-                Option.of("-p --partition", "N", "instead of that of the key")));
+                Option.of("-p --partition", "N", "write to this partition, regardless of the key")));
     }
 
     private int run() throws IOException {

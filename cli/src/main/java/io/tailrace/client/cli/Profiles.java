@@ -28,19 +28,14 @@ final class Profiles {
 
     static List<Verb> verbs() {
         return List.of(
-                new Verb(
-                        "profiles",
-                        "",
-                        "Lists profiles: settings of clusters that are kept under a name.",
-                        Profiles::list),
+                new Verb("profiles", "", "Lists profiles, which are named connection settings.", Profiles::list),
                 new Verb(
                         "profiles set",
                         "NAME",
-                        "Keeps the options that are given with it (--server, --login, --tls, -X …) under a name.",
+                        "Saves the given options (--server, --login, --tls, -X …) as a profile.",
                         Profiles::set),
-                new Verb(
-                        "profiles use", "NAME", "Takes a profile from now on, where no other is named.", Profiles::use),
-                new Verb("profiles delete", "NAME", "Forgets a profile.", Profiles::delete));
+                new Verb("profiles use", "NAME", "Makes a profile the default.", Profiles::use),
+                new Verb("profiles delete", "NAME", "Deletes a profile.", Profiles::delete));
     }
 
     /** Properties of the profile that is named, or that is in use; none if there is none. */

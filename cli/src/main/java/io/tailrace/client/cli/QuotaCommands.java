@@ -38,14 +38,14 @@ final class QuotaCommands {
 
     static List<Verb> verbs() {
         String forWhom =
-                "WHO is user:alice, client:app or ip:10.0.0.1, or the first two together; '*' is everybody without a"
-                        + " limit of their own.";
+                "WHO is user:alice, client:app or ip:10.0.0.1, or the first two together; '*' sets the default for all without"
+                        + " their own limit.";
         return List.of(
-                new Verb("quotas", "", "Lists how much users, clients and addresses may use.", QuotaCommands::list),
+                new Verb("quotas", "", "Lists the quotas of users, clients and addresses.", QuotaCommands::list),
                 new Verb(
                         "quotas set",
                         "WHO... LIMIT=N...",
-                        "Limits somebody: quotas set user:alice producer_byte_rate=10MB. " + forWhom + " Limits are "
+                        "Sets quotas: quotas set user:alice producer_byte_rate=10MB. " + forWhom + " Limits are "
                                 + String.join(", ", LIMITS) + ".",
                         QuotaCommands::set),
                 new Verb(

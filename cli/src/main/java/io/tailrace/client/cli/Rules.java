@@ -32,13 +32,12 @@ final class Rules {
 
     private static final String CLUSTER_NAME = "kafka-cluster";
     private static final Option TOPIC =
-            Option.of("-t --topic", "NAME", "a topic; '*' for all, 'orders-*' for those that begin so");
+            Option.of("-t --topic", "NAME", "a topic; '*' for all, 'orders-*' for a prefix");
     private static final Option GROUP = Option.of("-g --group", "NAME", "a group; '*' and 'shop-*' as for topics");
-    private static final Option TRANSACTIONAL_ID =
-            Option.of("--transactional-id", "NAME", "a producer with transactions");
+    private static final Option TRANSACTIONAL_ID = Option.of("--transactional-id", "NAME", "a transactional id");
     private static final Option CLUSTER = Option.flag("--cluster", "the cluster as a whole");
-    private static final Option PREFIX = Option.flag("--prefix", "all topics or groups whose names begin so");
-    private static final Option HOST = Option.of("--host", "ADDRESS", "only from there");
+    private static final Option PREFIX = Option.flag("--prefix", "treat the topic or group name as a prefix");
+    private static final Option HOST = Option.of("--host", "ADDRESS", "only from this address");
 
     private Rules() {}
 
@@ -48,7 +47,7 @@ final class Rules {
                 new Verb(
                         "rules",
                         "[USER]",
-                        "Lists who may do what (ACLs).",
+                        "Lists the access rules (ACLs).",
                         Rules::list,
                         TOPIC,
                         GROUP,
@@ -68,7 +67,7 @@ final class Rules {
                 new Verb(
                         "rules deny",
                         "USER OPERATION...",
-                        "Forbids a user something, whatever else allows it. " + operations,
+                        "Denies a user an operation, even if another rule allows it. " + operations,
                         call -> add(call, AclPermissionType.DENY),
                         TOPIC,
                         GROUP,
@@ -79,7 +78,7 @@ final class Rules {
                 new Verb(
                         "rules delete",
                         "USER [OPERATION...]",
-                        "Deletes the rules of a user, or those that match. The user '*' is everybody's.",
+                        "Deletes the rules of a user, or those that match. The user '*' selects the rules that apply to all users.",
                         Rules::delete,
                         TOPIC,
                         GROUP,

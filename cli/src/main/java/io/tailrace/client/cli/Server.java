@@ -27,13 +27,13 @@ record Server(List<Address> brokers, Map<String, String> properties) {
             Option.of(
                     "-s -b --bootstrap-server --server",
                     "HOST:PORT",
-                    "any broker of the cluster (localhost:9092, or what TAILRACE_SERVER says)"),
-            Option.of("--login", "NAME[:PASSWORD]", "log in; without a password, TAILRACE_PASSWORD has it"),
+                    "any broker of the cluster (default: TAILRACE_SERVER, or localhost:9092)"),
+            Option.of("--login", "NAME[:PASSWORD]", "log in; the password can also come from TAILRACE_PASSWORD"),
             Option.flag("--tls", "encrypt"),
             Option.of("--command-config", "FILE", "properties of Kafka's clients: security.protocol, sasl.*, ssl.*"),
             Option.of("-X --property", "NAME=VALUE", "one such property"),
             Option.of("-P --profile", "NAME", "settings kept by tailrace profiles (or set TAILRACE_PROFILE)"),
-            Option.flag("-j --json", "answer in JSON"),
+            Option.flag("-j --json", "print JSON"),
             Option.flag("-h --help", "show this"),
             Option.flag("-V --version", "show the version"));
 

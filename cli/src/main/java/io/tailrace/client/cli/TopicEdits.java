@@ -60,11 +60,11 @@ final class TopicEdits {
                         "TOPIC...",
                         "Creates topics.",
                         TopicEdits::create,
-                        Option.of("-p --partitions", "N", "the broker's default if not told"),
-                        Option.of("-r --replicas", "N", "the broker's default if not told")
+                        Option.of("-p --partitions", "N", "default: the broker's setting"),
+                        Option.of("-r --replicas", "N", "default: the broker's setting")
                                 .elsewhere("--replication-factor"),
                         CONFIG,
-                        Option.flag("--if-not-exists", "leave one alone that is there already")),
+                        Option.flag("--if-not-exists", "succeed if the topic already exists")),
                 new Verb(
                         "topics alter",
                         "TOPIC",
@@ -76,14 +76,14 @@ final class TopicEdits {
                         Option.of(
                                 "-p --partitions",
                                 "N",
-                                "how many there are to be; records with a key may go to another then")),
+                                "the new number of partitions; keys may then map to other partitions")),
                 new Verb(
                         "topics trim",
                         "TOPIC",
                         "Deletes the oldest records of a topic.",
                         TopicEdits::trim,
                         Option.of("--before", "WHERE", "what is older: " + Moment.FORMS + ", or an offset"),
-                        Option.of("--partition", "N", "only of this one")),
+                        Option.of("--partition", "N", "only this partition")),
                 new Verb("topics delete", "TOPIC...", "Deletes topics, with all their records.", TopicEdits::delete));
     }
 

@@ -30,7 +30,7 @@ final class Topics {
     /** Where a setting comes from: the topic itself. */
     private static final byte OWN = 1;
 
-    private static final Option ALL = Option.flag("-a --all", "also those that brokers keep for themselves");
+    private static final Option ALL = Option.flag("-a --all", "include internal topics");
 
     private Topics() {}
 
@@ -39,7 +39,7 @@ final class Topics {
                 new Verb(
                         "topics",
                         "[TOPIC]",
-                        "Lists topics. With a name: its partitions, where they are and what they hold.",
+                        "Lists topics. With a name: its partitions, with their replicas and contents.",
                         call -> call.words().isEmpty() ? list(call) : show(call),
                         ALL,
                         Option.flag("--names", "only the names, one a line")),
@@ -48,9 +48,9 @@ final class Topics {
                 new Verb(
                         "topics config",
                         "TOPIC",
-                        "Shows the settings that a topic has of its own. To change them: topics alter.",
+                        "Shows the settings that a topic overrides. To change them: topics alter.",
                         Topics::config,
-                        Option.flag("-a --all", "also those that it has from its broker, and defaults")));
+                        Option.flag("-a --all", "include broker settings and defaults")));
     }
 
     /** Whether there is such a topic. */

@@ -48,9 +48,9 @@ final class Users {
                 new Verb(
                         "users set",
                         "NAME",
-                        "Makes a user, or gives one a new password.",
+                        "Creates a user, or changes a user's password.",
                         Users::set,
-                        Option.of("-p --password", "TEXT", "asked for, or read from standard input, if not told"),
+                        Option.of("-p --password", "TEXT", "if omitted, read from a prompt or standard input"),
                         MECHANISM),
                 new Verb("users delete", "NAME", "Deletes a user.", Users::delete, MECHANISM));
     }

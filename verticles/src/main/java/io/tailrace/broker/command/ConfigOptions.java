@@ -30,7 +30,7 @@ final class ConfigOptions {
     @Option(
             names = {"-o", "--override"},
             paramLabel = "KEY=VALUE",
-            description = "sets a key above file and environment; may be given again and again")
+            description = "sets a key, overriding file and environment; can be repeated")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
     /** For picocli, which fills them in. */
