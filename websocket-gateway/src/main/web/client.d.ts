@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /// <reference lib="esnext.disposable" />
 
-/** Bytes as they came: a string if they are UTF-8, null if there are none. */
+/** Raw bytes: a string if they are valid UTF-8, null if they are absent. */
 export type Bytes = string | Uint8Array | null;
 
 export interface TailraceRecord {
@@ -26,7 +26,7 @@ export interface Decoded {
   error?: string;
 }
 
-/** As a subscription gives it. `subscribe<Order>('orders')` says what `json` is; nothing checks that. */
+/** A record of a subscription. `subscribe<Order>('orders')` sets the type of `json`, without a check at run time. */
 export interface JsonRecord<T = any> extends TailraceRecord {
   /**
    * The value, parsed when it is asked for; null if there is none. Throws a TailraceError if the value is neither JSON nor decoded by a schema. In decoded
@@ -43,7 +43,7 @@ export type From =
   | { offset: number }
   | { offsets: { [partition: number]: number } }
   | { timestamp: number }
-  /** The newest records that fit the filter, 1000 at most, and then those that come. */
+  /** The newest matching records, at most 1000, followed by live ones. */
   | { last: number }
   | { token: string }
   | { tokens: string[] };
@@ -60,7 +60,7 @@ export type SubscriptionEvent =
   | { type: 'state'; partition: number; state: 'catching-up' | 'live' | 'offline' }
   | { type: 'reconnecting' }
   | { type: 'assigned'; partition: number; offset: number }
-  /** `lost`: they are another member's already. */
+  /** `lost`: another member already owns the partitions. */
   | { type: 'revoked'; partitions: number[]; lost: boolean };
 
 type Field = string | number | boolean | null;
@@ -69,7 +69,7 @@ export interface Filter {
   key?: string;
   keyPrefix?: string;
   headers?: { [name: string]: string | { prefix: string } };
-  /** By path, such as "customer.name", "items.0.sku" or "items.*.sku" for any item; of values that are JSON. */
+  /** Tests of JSON values by path, such as "customer.name", "items.0.sku", or "items.*.sku" for any item. */
   json?: {
     [path: string]:
       | Field
@@ -83,21 +83,18 @@ export interface SubscribeOptions {
   /** All partitions if not given. */
   partitions?: number[];
   /**
-   * Be a member of this consumer group, beside browsers and Kafka consumers: its coordinator deals the partitions out. They begin where the group
-   * committed, or at `from`. What is not committed comes again after a break, here or at another member.
+   * Joins this consumer group, which browsers and Kafka consumers can share; its coordinator assigns the partitions. They start at the
+   * committed offset, or else at `from`. After a disconnect, uncommitted records are delivered again, here or to another member.
    */
   group?: string;
   /** Only these records are sent; all tests must hold. */
   filter?: Filter;
-  /**
-   * "latest-per-key" leaves out records that a later one of the same key follows, where several are read at once; "sample" looks at what is new every
-   * `everyMs` only.
-   */
+  /** "latest-per-key" delivers only the last record of each key within a read. "sample" reads new records only every `everyMs`. */
   mode?: 'all' | 'latest-per-key' | 'sample';
   everyMs?: number;
-  /** Most that is sent ahead of what was taken. Default: 1000 records, 1 MiB. A single record may be larger. */
+  /** How much the server may send ahead of the application. Default: 1000 records, 1 MiB. A single record may be larger. */
   window?: { records: number; bytes: number };
-  /** Be a member of the topic, or of the key in `filter`, while this subscription is open: see `presence`. */
+  /** Lists this client as a member of the topic, or of the key in `filter`, while the subscription is open: see `presence`. */
   presence?: { data?: { [field: string]: unknown } };
   /** False for a page that decodes Avro or Protobuf itself: the node then sends the stored bytes only. */
   decode?: boolean;
@@ -108,35 +105,38 @@ export interface SubscribeOptions {
 }
 
 export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<T>>, AsyncDisposable {
-  /** Where it is: give it to `from` as `{ tokens }` to go on there, in another page or on another day. */
+  /** The current position. Pass it to `from` as `{ tokens }` to resume there, even in another page or on another day. */
   readonly tokens: string[];
   /** Its own id in `presence`, if it is a member and open. */
   readonly member?: string;
   /**
-   * For members of a group: the group is done with all records that were taken. Resolves when that is durable. Partitions that go to another member
-   * are committed by themselves, up to the last record that was done with (that is, after which the next one was asked for).
+   * Commits all records that the application has taken, for a member of a group. Resolves when the commit is durable. Revoked partitions are
+   * committed automatically, up to the last processed record: one counts as processed when the next is requested.
    */
   commit(): Promise<void>;
 }
 
-/** A record that this client has to itself until it answers, or `share.record.lock.duration.ms` is over. An answer resolves when it is durable. */
+/**
+ * A record that is locked for this client until it is acknowledged or `share.record.lock.duration.ms` expires. Each method resolves when the
+ * acknowledgement is durable.
+ */
 export interface SharedRecord<T = any> extends JsonRecord<T> {
-  /** 1 for the first time that somebody gets it. */
+  /** The number of deliveries so far, starting at 1. */
   deliveries: number;
-  /** It has been dealt with. */
+  /** Marks the record as processed. */
   accept(): Promise<void>;
-  /** Somebody is to have it again. */
+  /** Makes the record available for another delivery. */
   release(): Promise<void>;
-  /** Nobody is to have it again; it goes to the dead letters if the group has some. */
+  /** Ends the record's deliveries; it goes to the group's dead letter topic, if there is one. */
   reject(): Promise<void>;
-  /** This client needs it for as long again. */
+  /** Extends the lock by its full duration. */
   renew(): Promise<void>;
 }
 
 export interface ShareOptions {
-  /** The share group, with Kafka's own share consumers among its members. */
+  /** The share group, which may also have Kafka's share consumers as members. */
   group: string;
-  /** Most that is locked for this client: the record that was taken last, and those that wait. Default: 10 records, 1 MiB. */
+  /** How much may be locked for this client, counting the current record and the waiting ones. Default: 10 records, 1 MiB. */
   window?: { records?: number; bytes?: number };
   signal?: AbortSignal;
   /** "open": it is a member, and gets records. */
@@ -145,15 +145,15 @@ export interface ShareOptions {
 
 /** A subscriber that others may see. */
 export interface Member {
-  /** The same over broken connections. */
+  /** An id that stays the same across reconnects. */
   member: string;
-  /** Of the login or token; empty if there is none. */
+  /** The user of the login or token; empty if there is none. */
   user: string;
   /** `name` in the options of its `connect`. */
   name: string;
-  /** If it is at one key. */
+  /** The key, if it subscribed to exactly one. */
   key?: string;
-  /** What the page gave, and what its token says, which counts more. */
+  /** The page's data. Fields of its token override those of the same name. */
   data: { [field: string]: any };
   /** Milliseconds since 1970. */
   since: number;
@@ -168,17 +168,17 @@ export interface PresenceOptions {
   onEvent?: (event: { type: 'joined' | 'left'; member: Member } | { type: 'reconnecting' }) => void;
 }
 
-/** Gives the whole list at first, and again after changes; of several changes meanwhile only the result. */
+/** Yields the whole list at first and after each change. Changes between two iterations are merged. */
 export interface Presence extends AsyncIterableIterator<Member[]>, AsyncDisposable {
   readonly members: Member[];
   /** The id of this client in the list, if it is in there. */
   readonly member?: string;
-  /** How many there are beyond the list, which has 250 at most. */
+  /** The number of members beyond the list, which has at most 250. */
   readonly more: number;
 }
 
 export interface PublishOptions {
-  /** Anything else than a string, bytes or null is written as JSON. */
+  /** Any value other than a string, bytes or null is written as JSON. */
   key?: string | ArrayBuffer | ArrayBufferView | null | number | bigint | object;
   /**
    * Stores JSON in the format of the newest schema of a subject; a string is taken for JSON text. `true` encodes the value by the subject `TOPIC-value`. In the
@@ -188,19 +188,23 @@ export interface PublishOptions {
   /** By name, or as a list of pairs, in which a name can come twice. */
   headers?: { [name: string]: Bytes | ArrayBuffer | ArrayBufferView } | [name: string, value: Bytes | ArrayBuffer | ArrayBufferView][];
   partition?: number;
-  /** Told why the record is not written yet, as when its partition has no leader. It is tried again; `publish` settles when it is written or refused. */
+  /**
+   * Called with the reason when the write is delayed, as when the partition has no leader. The client retries; `publish` settles when the
+   * record is written or rejected.
+   */
   onWait?: (why: { partition: number; text: string }) => void;
 }
 
 export interface Gateway {
   subscribe<T = any>(topic: string, options?: SubscribeOptions): Subscription<T>;
-  /** Each record goes to one member of the group, and again to one if it is not accepted. */
+  /** Delivers each record to one member of the group, and delivers it again unless it is accepted. */
   share<T = any>(topic: string, options: ShareOptions): AsyncIterableIterator<SharedRecord<T>> & AsyncDisposable;
   /** Which pages and programs are subscribed to a topic or key, in the whole cluster. */
   presence(topic: string, options?: PresenceOptions): Presence;
   /**
-   * A value that is neither a string, bytes nor null is written as JSON.stringify has it; one without JSON, such as a function, a Map or NaN, is rejected. Written once, over broken connections and restarts; the offset is not known
-   * if the record was written before one, and its answer lost.
+   * Writes a record once, even across reconnects and restarts. A value other than a string, bytes or null is written with JSON.stringify; one
+   * without a JSON form, such as a function, a Map or NaN, is rejected. The offset is missing if the record was written before a failure that
+   * lost its response.
    */
   publish(topic: string, value: unknown, options?: PublishOptions): Promise<{ partition: number; offset?: number }>;
 }
@@ -219,11 +223,12 @@ export class GapError extends TailraceError {
 }
 
 export interface ConnectOptions {
-  /** Where there is none, as in Node 20: that of the package "ws", for example. */
+  /** A WebSocket class for runtimes without one, such as Node 20: for example that of the package "ws". */
   WebSocket?: new (url: string, protocol: string) => any;
   /**
-   * For servers that ask for a login: a token of `POST /v1/tokens`, or a function that gets one from your own backend. It is called for each connection, and again before
-   * a token ends. A TypeError, as `fetch` throws without a network, is tried again; any other error ends what waits.
+   * For servers that require a login: a token of `POST /v1/tokens`, or a function that gets one from your backend. The function is called for
+   * each connection, and again before a token expires. A TypeError, as `fetch` throws without a network, is retried; any other error fails the
+   * pending operations.
    */
   token?: string | (() => string | Promise<string>);
   /** How operators see this client among the members of its groups; the user's name if not given. */

@@ -6,33 +6,33 @@ const MAX_BACKOFF_MS = 20_000;
 const PING_MS = 20_000;
 const IDLE_MS = 5_000;
 
-/** A server that has not opened the connection by then, or does not answer "hello", is passed over. */
+/** The client tries the next server if one has not opened the connection or answered "hello" within this time. */
 const OPEN_MS = 10_000;
 
 /** A connection ends when a ping has had no response for so long. The time since the last message says nothing: browsers run timers of hidden pages once a minute. */
 const ANSWER_MS = 35_000;
 
-// Where there is no `using` yet, nobody misses these.
+// Fallbacks for runtimes without `using`, which never look these symbols up.
 /** @type {typeof Symbol.dispose} */
 const DISPOSE = /** @type {any} */ (Symbol.dispose ?? Symbol.for('Symbol.dispose'));
 /** @type {typeof Symbol.asyncDispose} */
 const ASYNC_DISPOSE = /** @type {any} */ (Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose'));
 
-/** Closes a socket whose page the server does not admit. */
+/** The close code for a page of an origin that the server does not allow. */
 const STRANGER = 4403;
 
-/** Closes a socket whose token is not known, or has ended. */
+/** The close code for an unknown or expired token. */
 const UNKNOWN_VISITOR = 4401;
 
-/** After so many attempts without any connection the console says so. */
+/** After this many failed attempts without any connection, the client logs a message. */
 const HOPEFUL_ATTEMPTS = 4;
 
-/** A new token is sent when a tenth of the time of the last one is left, and a minute before its end at the earliest. */
+/** The token is renewed when a tenth of its lifetime is left, but at most this long before it expires. */
 const RENEWAL_MS = 60_000;
 
 /**
- * After so many rounds without a WebSocket the client looks for another way; after one if there never was a WebSocket. Records without an answer are worth more time: only by
- * a WebSocket can the server know them again.
+ * Rounds without a WebSocket after which the client tries the HTTP fallback; one round if it never had a WebSocket. With unacknowledged
+ * records it waits longer, as the server detects duplicates only over a WebSocket.
  */
 const PATIENT_ROUNDS = 3;
 const ROUNDS_FOR_RECORDS = 8;
@@ -45,7 +45,7 @@ const OPTIONS = {
   presence: ['key', 'data', 'signal', 'onEvent'],
 };
 
-/** What the server refused, or what went wrong on the way; `retriable` tells whether the same may work later. */
+/** An error of the server or the connection. If `retriable` is true, the same request may succeed later. */
 export class TailraceError extends Error {
   constructor(code, retriable, text) {
     super(text);
@@ -96,7 +96,7 @@ function check(call, options) {
   if (unknown) throw new TailraceError('unsupported', false, `${call} has no option "${unknown}"; it has ${OPTIONS[call].join(', ')}`);
 }
 
-/** Of options that go to the server in a frame with others, where one without JSON would spoil them all. */
+/** Checks options that share a frame with others, where one value without a JSON form would fail them all. */
 function checkFrame(call, options, data) {
   check(call, options);
   try {
@@ -109,15 +109,15 @@ function checkFrame(call, options, data) {
   }
 }
 
-/** Clients of a node that stops go to different ones. */
+/** Shuffles the addresses, so that the clients of a stopping node spread over the others. */
 function shuffled(list) {
   return list.map((it) => ({ it, at: Math.random() })).sort((a, b) => a.at - b.at).map(({ it }) => it);
 }
 
 class Tailrace {
-  /** As the program named them. */
+  /** The addresses that the application gave. */
   #given;
-  /** The one in use first. */
+  /** The known addresses, starting with the current one. */
   #urls;
   #turn = 0;
   #WebSocket;
@@ -132,7 +132,7 @@ class Tailrace {
   #limits;
   /** What this node can do beyond the first release. */
   #features = [];
-  /** The class of the connection in use where no WebSocket gets through. */
+  /** The class of the fallback connection, while WebSockets are blocked. */
   #detour;
   #unsent = [];
   #flying = 0;
@@ -147,15 +147,18 @@ class Tailrace {
   #renewal;
   #subs = new Map();
   #pubs = new Map();
-  /** What the server said last about nothing in particular. */
+  /** The server's last error that belongs to no request. */
   #refusal;
   #session = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
   #wake = () => this.#hurry();
-  /** Browsers keep a page that was left, with its connection, for the button "back". Others would wait for what it holds. */
+  /**
+   * Browsers keep a page and its connection in the back/forward cache. The client disconnects, as other members would wait for its partitions
+   * and locks.
+   */
   #leave = () => {
     const socket = this.#socket;
     if (!socket) return;
-    this.#lost(socket, MIN_BACKOFF_MS); // its timers stand still until it is shown again
+    this.#lost(socket, MIN_BACKOFF_MS); // its timers are suspended until the page is shown again
     socket.close(1000);
   };
 
@@ -170,17 +173,15 @@ class Tailrace {
     globalThis.addEventListener?.('pagehide', this.#leave);
   }
 
-  /**
-   * The records of a topic, for `for await`. Taking records grants credit for more: what is not taken is not sent.
-   */
+  /** Returns a topic's records for `for await`. Taking records grants credit for more, so the server sends no faster than the application reads. */
   subscribe(topic, options = {}) {
     const id = this.#nextId++;
     return new Subscription(topic, options, this.#link(id), id);
   }
 
   /**
-   * Records of a topic that this client has to itself, as a member of a share group: it says what became of each. What it says nothing of comes again, here or at another
-   * member, as does all that is open when the connection breaks.
+   * Joins a share group, and returns records that are locked for this client until it acknowledges them. Records that are unacknowledged at a
+   * timeout or a disconnect are delivered again, here or to another member.
    */
   share(topic, options) {
     const id = this.#nextId++;
@@ -232,7 +233,7 @@ class Tailrace {
   /**
    * Writes a record; resolves to its partition and offset when it is on disk on all in-sync replicas. If the connection breaks before the
    * answer, it is sent again and written once, also by another server, or one that was killed and restarted. An error with code "unknown" means
-   * that nobody knows whether it was written; the decision is the caller's.
+   * that it may or may not have been written; the caller decides what to do.
    *
    * @param {string} topic
    * @param {unknown} value
@@ -282,13 +283,16 @@ class Tailrace {
     this.#socket.send(JSON.stringify(frame));
   }
 
-  /** As much as the server takes without an answer, in order. It would hang up on a message that is too long, and on all else that comes here. */
+  /**
+   * Sends queued records in order, within the publish window. It rejects a message that is too long, as the server would close the whole
+   * connection.
+   */
   #write() {
     const { frameBytes: most, publishRecords, publishBytes } = this.#limits;
     while (this.#unsent.length > 0) {
       const seq = this.#unsent[0];
       const pub = this.#pubs.get(seq);
-      const bytes = pub.text.length * 3; // more than it can be
+      const bytes = pub.text.length * 3; // an upper bound
       if (bytes > most && new TextEncoder().encode(pub.text).length > most) {
         this.#pubs.delete(seq);
         pub.reject(new TailraceError('too-large', false, `a message to the server has at most ${most} bytes`));
@@ -308,7 +312,7 @@ class Tailrace {
     return this.#subs.size > 0 || this.#pubs.size > 0;
   }
 
-  /** A client that has nothing to do for a while holds no connection. */
+  /** Closes the connection after an idle period. */
   #rest() {
     clearTimeout(this.#idle);
     if (this.#busy()) return;
@@ -316,7 +320,7 @@ class Tailrace {
       if (this.#busy()) return;
       clearTimeout(this.#timer);
       this.#timer = undefined;
-      this.#open = false; // what comes before it is closed goes to the next one
+      this.#open = false; // later requests wait for the next connection
       this.#socket?.close(1000);
     }, IDLE_MS);
     this.#idle.unref?.();
@@ -342,7 +346,7 @@ class Tailrace {
       await this.#hello(socket);
       if (this.#socket === socket && !this.#open) late = setTimeout(() => this.#open || this.#abandon(socket), OPEN_MS);
     };
-    // Of a detour: a WebSocket has got through.
+    // The fallback connection reports that a WebSocket works again.
     socket.onupgrade = () => {
       this.#detour = undefined;
       this.#lost(socket, 0);
@@ -355,7 +359,7 @@ class Tailrace {
     };
     socket.onclose = ({ code }) => {
       clearTimeout(late);
-      // A token that was good, and has ended, is worth another one; one that never was is not.
+      // An expired token that once worked is replaced; one that never worked is a permanent error.
       const hopeless = code === STRANGER || (code === UNKNOWN_VISITOR && !(this.#open && typeof this.#token === 'function'));
       if (hopeless) this.#refused(socket);
       else this.#broke(socket, trouble);
@@ -383,7 +387,7 @@ class Tailrace {
     this.#broke(socket);
   }
 
-  /** A server that answers HTTP, but at which no WebSocket opens, is behind something that blocks them: there is a slower way, which client.js loads only then. */
+  /** If a server answers HTTP but no WebSocket opens, something blocks WebSockets. The client then loads the slower HTTP fallback. */
   async #broke(socket, trouble) {
     if (this.#socket !== socket) return;
     const rounds = (this.#attempt + 1) / this.#urls.length;
@@ -391,7 +395,7 @@ class Tailrace {
     const blocked = !this.#open && !this.#detour && this.#busy() && rounds >= patience;
     if (!this.#open) this.#detour = undefined;
     if (!blocked || typeof fetch !== 'function') return this.#lost(socket, undefined, trouble);
-    const search = (this.#socket = { close() {} }); // nothing else is dialled meanwhile
+    const search = (this.#socket = { close() {} }); // blocks other connection attempts meanwhile
     try {
       await fetch(new URL('../healthz', this.#here().replace(/^ws/, 'http')), { mode: 'no-cors', signal: AbortSignal.timeout(OPEN_MS) });
       const { EventSocket } = await import('./fallback.js');
@@ -401,7 +405,7 @@ class Tailrace {
       this.#detour = EventSocket;
       this.#dial();
     } catch {
-      this.#lost(search, undefined, trouble); // the server is away, or the network is
+      this.#lost(search, undefined, trouble); // the server or the network is down
     }
   }
 
@@ -411,7 +415,7 @@ class Tailrace {
     if (this.#socket === socket) socket.send(JSON.stringify(token ? { ...hello, token } : hello));
   }
 
-  /** Without a network there is no token either, and both are tried again; what else goes wrong is for the page to know. */
+  /** Gets a token. A network error is retried with the connection; the application gets any other error. */
   async #newToken(socket) {
     try {
       return typeof this.#token === 'function' ? await this.#token() : this.#token;
@@ -423,7 +427,7 @@ class Tailrace {
     }
   }
 
-  /** The connection stays if a new token comes before the end of the last one. */
+  /** Schedules the renewal of the token, as the connection stays open only if a new one arrives in time. */
   #renewBefore(expires) {
     clearTimeout(this.#renewal);
     if (!expires || typeof this.#token !== 'function') return;
@@ -436,7 +440,7 @@ class Tailrace {
     this.#renewal.unref?.();
   }
 
-  /** The server does not want this page: to come back would change nothing. */
+  /** The server has rejected this page permanently, so the client does not reconnect. */
   #refused(socket, why) {
     if (this.#socket !== socket) return;
     this.#socket = null;
@@ -461,7 +465,7 @@ class Tailrace {
     if (!this.#limits && this.#attempt === HOPEFUL_ATTEMPTS) {
       console.error(`tailrace: no connection to ${this.#given.join(' or ')} yet${trouble ? `: ${trouble}` : ''}; is the address right?`);
     }
-    // Not all at once: a server that stops gives each its own time; else chance does. All nodes are tried before a longer pause.
+    // Spreads reconnects: a stopping server assigns each client a delay; otherwise it is random. All nodes are tried before a longer pause.
     const wait = delay ?? Math.random() * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** round);
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
@@ -469,7 +473,7 @@ class Tailrace {
     }, wait);
   }
 
-  /** Where to go on when this node is away: first to others, last to this one. */
+  /** Stores the failover addresses: the other nodes first, and this one last. */
   #learn(nodes) {
     const here = this.#here();
     const others = new Set([...this.#given, ...nodes.filter((it) => it.split(':')[0] === here.split(':')[0])]);
@@ -557,7 +561,7 @@ class Tailrace {
   }
 }
 
-/** A record as programs get it. A class, as that is faster by far than to copy the fields of what JSON.parse returns. */
+/** A record for the application. A class is much faster than copying the fields of JSON.parse's result. */
 class Received {
   #json;
 
@@ -620,7 +624,7 @@ class Subscription {
     this.#abort = () => this.return();
   }
 
-  /** Where this subscription is: give it to `from` of another one to go on there. Covers what was taken, not what waits. */
+  /** The subscription's position; pass it to `from` of another one to resume there. It covers taken records, not queued ones. */
   get tokens() {
     return [...this.#tokens.values()];
   }
@@ -629,7 +633,7 @@ class Subscription {
     return this;
   }
 
-  /** Members of a group: the group is done with all that was taken so far; resolves when that is durable. */
+  /** Commits all taken records, for a member of a group. Resolves when the commit is durable. */
   commit() {
     return this.#next.size > 0 ? this.#commit(this.#next) : Promise.resolve();
   }
@@ -687,7 +691,7 @@ class Subscription {
     for (const { resolve } of this.#waiting.splice(0)) resolve({ value: undefined, done: true });
   }
 
-  /** Whoever asks for the next record is done with the one before: now it can be committed, and others may go on behind it. */
+  /** Commits and releases revoked partitions. A record counts as processed when the application requests the next one. */
   #giveBack(partitions) {
     if (partitions.length === 0) return;
     const done = [...this.#next].filter(([it]) => partitions.includes(it));
@@ -721,7 +725,7 @@ class Subscription {
     for (const it of ['filter', 'mode', 'everyMs', 'presence']) if (this.#options[it]) frame[it] = this.#options[it];
     if (this.#options.decode !== undefined && this.#link.has('schemas')) frame.decode = this.#options.decode;
     if (this.#options.group) {
-      // A new member: what is not committed comes again, here or elsewhere.
+      // As a new member, it gets uncommitted records again, unless another member does.
       frame.group = this.#options.group;
       this.#queue = [];
       this.#next.clear();
@@ -821,9 +825,9 @@ class Share {
   #started = false;
   #done = false;
   #error = null;
-  /** The locks of a connection go with it. */
+  /** Counts connections, as locks end with their connection. */
   #life = 0;
-  /** Credit for what was taken: given when the program asks for the next record, so that it locks no other while it works. */
+  /** The credit for taken records. It is granted when the application requests the next record, so no further one is locked while it works. */
   #owed = { records: 0, bytes: 0 };
   #onEvent;
   #abort = () => this.return();
@@ -865,7 +869,7 @@ class Share {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
-  /** Others get at once what has no answer. */
+  /** Leaves the group. Other members get the unacknowledged records at once. */
   return(value) {
     if (!this.#done && this.#started) this.#link.stop();
     this.#end();
@@ -923,7 +927,7 @@ class Share {
         const told = life === this.#life
           ? this.#link.ask({ type: 'answer', partition: frame.partition, offsets: [it.offset], as })
           : Promise.reject(new TailraceError('not-assigned', false, 'the connection was lost or closed, and the record comes again'));
-        told.catch(() => {}); // whoever does not ask need not know
+        told.catch(() => {}); // avoids an unhandled rejection if the application ignores this promise
         return told;
       };
       this.#queue.push({
@@ -963,17 +967,17 @@ class Presence {
     this.#join = join;
   }
 
-  /** As it is now; the first to join is first. */
+  /** The current members, in order of arrival. */
   get members() {
     return [...this.#members.values()];
   }
 
-  /** The own one, if this client is a member. */
+  /** This client's id, if it is a member. */
   get member() {
     return this.#own?.member;
   }
 
-  /** How many there are beyond the list. */
+  /** The number of members beyond the list. */
   get more() {
     return this.#more;
   }
@@ -1016,12 +1020,12 @@ class Presence {
     }
     if (signal?.aborted) return this.#end();
     signal?.addEventListener('abort', this.#abort);
-    if (data !== undefined) this.#enter(key, data); // before it asks for the list, which then has it
+    if (data !== undefined) this.#enter(key, data); // joins first, so that the list includes this client
     if (!this.#done) this.#link.start(this);
   }
 
   #enter(key, data) {
-    // A member is a subscriber. This one takes no records, and asks for none that exist, as server-sent events know no credit.
+    // A member is a subscriber. This one uses a filter that matches no record, as server-sent events have no credit to stop them.
     const filter = { ...(key !== undefined && { key }), headers: { 'of no record': '' } };
     this.#own = this.#join({ filter, presence: { data }, window: { records: 0, bytes: 0 }, onGap: () => {} });
     this.#own.next().catch((error) => {
@@ -1077,7 +1081,7 @@ function closed() {
   return new TailraceError('closed', false, 'this client is closed');
 }
 
-/** A key or value as frames have it. What JSON would silently turn into nothing is refused. */
+/** Encodes a key or value for a frame. It rejects values that JSON would silently drop. */
 function bytes(it) {
   if (it === null || it === undefined) return null;
   if (typeof it === 'string') {

@@ -72,7 +72,7 @@ export class EventSocket {
   close(code = BROKEN) {
     if (this.#over.signal.aborted) return;
     for (const { sent } of this.#lines.values()) {
-      // Of these it is not known whether they were written. All others without an answer were not, and client.js sends them again.
+      // The outcome of these records is unknown. Other unacknowledged records were not written, and client.js resends them.
       for (const { seq } of sent.splice(0)) this.#refuse({ seq }, 'unknown', 'the connection broke before the answer', true);
     }
     this.#over.abort();
@@ -144,7 +144,7 @@ export class EventSocket {
     this.#streams.delete(id);
   }
 
-  /** Ends the subscription with what the server says. Other words are those of a proxy, behind which the server is away. */
+  /** Ends the subscription with the server's error. Any other response comes from a proxy, and means that the server is down. */
   async #fail(id, answer) {
     const { code, text, retriable } = await answer.json();
     if (!code) throw new Error(`status ${answer.status}`);
@@ -229,7 +229,7 @@ export class EventSocket {
     });
     const { results, ...reason } = await answer.json();
     if (!results && answer.status < 500 && records.length > 1) {
-      // One of them is wrong, and none was written.
+      // One record is invalid and none was written, so they are sent singly.
       for (const one of records) await this.#post(topic, line, [one]);
       return;
     }
@@ -268,13 +268,13 @@ export class EventSocket {
     };
   }
 
-  /** When all that was sent has its answer. */
+  /** Switches to the WebSocket once all sent records are acknowledged. */
   #leave() {
     if (!this.#over.signal.aborted && [...this.#lines.values()].every((it) => !it.isBusy)) this.onupgrade();
   }
 }
 
-/** A request that goes on, and the credit of its subscription. What is not taken is not read, so that the server waits. */
+/** A streaming request and its subscription's credit. Without credit the client stops reading, so the server waits. */
 class Stream {
   /** Whether it holds a connection. */
   isOpen = false;
@@ -309,7 +309,7 @@ class Stream {
   }
 }
 
-/** Tokens say where a stream begins. They go in a header, as addresses are short. */
+/** Resume tokens go in a header, as the length of an address is limited. */
 function place(from) {
   const tokens = from.tokens ?? (from.token && [from.token]);
   return tokens ? { 'last-event-id': joined(tokens) } : {};
@@ -360,7 +360,7 @@ function encoded(bytes) {
   return btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
 }
 
-/** The places in a token of the server. */
+/** Returns the positions in a resume token. */
 function places(token) {
   const bytes = decoded(token);
   const view = new DataView(bytes.buffer);
@@ -369,14 +369,14 @@ function places(token) {
   return found;
 }
 
-/** What a token says of one partition, as a token. */
+/** Returns a token with the position of one partition. */
 function part(token, partition) {
   const bytes = decoded(token);
   const { at } = places(token).find((it) => it.partition === partition);
   return encoded([...bytes.subarray(0, HEAD_BYTES), ...bytes.subarray(at, at + MARK_BYTES)]);
 }
 
-/** One token for several; of two places in one partition the later one counts. */
+/** Merges tokens. If two name the same partition, the later one applies. */
 function joined(tokens) {
   const all = tokens.map(decoded);
   return encoded([...all[0].subarray(0, HEAD_BYTES), ...all.flatMap((it) => [...it.subarray(HEAD_BYTES)])]);

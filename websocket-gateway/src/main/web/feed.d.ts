@@ -5,7 +5,7 @@ import type { Gateway, JsonRecord, SubscribeOptions } from './client.js';
 export interface TopicOptions extends Omit<SubscribeOptions, 'signal'> {
   /** The gateway that client.js came from, if not given. */
   client?: Gateway;
-  /** Most records in the list; the oldest leave it. 100 if not given. */
+  /** The maximum number of records in the list; the oldest are dropped. Default: 100. */
   limit?: number;
 }
 

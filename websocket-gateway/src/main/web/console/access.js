@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may do what: rules (ACLs), users and quotas; and who did what.
+// The page for access rules (ACLs), users, quotas and the audit log.
 
 import { api, name } from './api.js';
 import { audit } from './audit.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a page shows is in its address: a link, a reload and Back bring it again.
+// A page's state is in its address, so links, reloads and Back restore it.
 
 /** @param usual what holds where the address says nothing; its types are those of the result */
 export function stateOf(query, usual) {

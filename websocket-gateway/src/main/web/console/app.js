@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame around the pages: where one is, where one can go, and the keys for it.
+// The frame around the pages: routing, navigation and keyboard shortcuts.
 
 import { access } from './access.js';
 import { addressOf, stateOf } from './address.js';
@@ -43,7 +43,7 @@ const NAV = [
 /** A log-in service that sends a browser back without a session is not asked at once again. */
 const LOGIN_PAUSE_MS = 30_000;
 
-/** When somebody has come to rest on a page. */
+/** The time without scrolling after which the position counts as settled. */
 const SCROLLED_MS = 150;
 
 /** When to say that an answer takes long. */
@@ -175,7 +175,7 @@ async function show({ place = 0 } = {}) {
   } finally {
     clearTimeout(late);
   }
-  // Who came by a link is at the beginning of the page it led to, with the keyboard and the reader of the screen.
+  // After a link was followed, keyboard and screen reader focus moves to the top of the new page.
   if (arrived && !signal.aborted && document.activeElement === document.body) {
     const title = main.querySelector('h1') ?? main;
     title.tabIndex = -1;
@@ -184,7 +184,7 @@ async function show({ place = 0 } = {}) {
   arrived = true;
 }
 
-/** To where somebody was who comes back, as soon as the page is as long again; unless they move in the meantime. */
+/** Restores the scroll position as soon as the page is long enough, unless the user scrolls first. */
 function scrollBack(place, signal) {
   const longer = new ResizeObserver(() => {
     if (document.documentElement.scrollHeight - innerHeight < place) return;
@@ -196,7 +196,7 @@ function scrollBack(place, signal) {
   signal.addEventListener('abort', () => longer.disconnect());
 }
 
-/** Who has logged in somewhere else can log out; a browser's own question for a password knows no end. */
+/** Shows the user. Only a login at an identity provider can log out, as browsers cannot end a Basic login. */
 async function greet() {
   const { principal, expires } = await askVisitor();
   links.find((one) => one.dataset.nav === 'access').hidden = readableAccess().length === 0;

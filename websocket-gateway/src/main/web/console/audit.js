@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who changed what, who was refused what, and who logged in: the topic that nodes write with audit.enable=true.
+// The audit log of changes, denied requests and logins: the topic that nodes write with audit.enable=true.
 
 import { api, name } from './api.js';
 import { badge, button, empty } from './controls.js';
@@ -76,7 +76,7 @@ function row({ value, timestamp }) {
     h('td', { class: 'from muted' }, event.host, ' · ', event.listener));
 }
 
-/** Whoever may write to the topic may write anything. */
+/** Parses an event leniently, as any client with write access to the topic can write any bytes. */
 function parsed(value) {
   try {
     return { outcome: '', ...JSON.parse(value) };

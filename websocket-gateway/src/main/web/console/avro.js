@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Avro's binary encoding: files, which bring their schema, and single records, for which somebody gives it.
+// Avro's binary encoding: files, which contain their schema, and single records, for which the user supplies it.
 
 import { DEEPEST, hex, json, Reader } from './bytes.js';
 
@@ -107,7 +107,7 @@ function fail(text) {
 function items(reader, one) {
   const all = [];
   for (let count = Number(long(reader)); count !== 0; count = Number(long(reader))) {
-    if (count < 0) long(reader); // the size in bytes, for who passes over it
+    if (count < 0) long(reader); // skips the block's size in bytes
     for (let i = within(Math.abs(count), reader); i > 0; i--) all.push(one());
   }
   return all;

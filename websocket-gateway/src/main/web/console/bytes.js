@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes that are read from the front, and values written as JSON without loss.
+// A sequential reader of bytes, and lossless JSON output of values.
 
 const utf8 = new TextEncoder();
 const strict = new TextDecoder('utf-8', { fatal: true });

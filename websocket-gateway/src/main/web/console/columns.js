@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What of the records of a topic is shown, and how their bytes are read: chosen once, and remembered in this browser.
+// The columns and formats for a topic's records, which this browser remembers.
 
 import { ask, field } from './dialogs.js';
 import { h } from './dom.js';
@@ -71,7 +71,7 @@ export function fieldsOf(shown) {
 }
 
 /**
- * @param records some that are on the page, whose fields are offered
+ * @param records displayed records that supply the fields to offer
  * @param done called when something else is to be shown
  */
 export function chooseColumns(topic, shown, records, done) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The configuration of a topic or a node: what holds, where it comes from, and changing it.
+// The configuration of a topic or a node: effective values, their sources, and changes.
 
 import { api } from './api.js';
 import { badge, button, choice, toast } from './controls.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who reads a topic, and how far behind.
+// The groups that read a topic, and their lag.
 
 import { name } from './api.js';
 import { button, empty } from './controls.js';

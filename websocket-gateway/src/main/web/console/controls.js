@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What people work a page with: buttons, menus, choices; and what it says to them in passing.
+// Controls: buttons, menus, selectors and brief notifications.
 
 import { h, s } from './dom.js';
 

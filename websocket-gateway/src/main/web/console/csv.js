@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// CSV as spreadsheets save and read it (RFC 4180), with two conventions: what a spreadsheet would compute stays text, by an apostrophe before it; and null is
-// nothing, while an empty text is a pair of quotes.
+// CSV for spreadsheets (RFC 4180), with two conventions. An apostrophe keeps text from being evaluated as a formula. Null is an empty field, while an
+// empty text is a pair of quotes.
 
 /** One cell, or a list of them as a line. */
 export function csvLine(cells) {

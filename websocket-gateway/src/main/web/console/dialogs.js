@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Questions: forms in a dialog, and the one that wants the name typed before something is destroyed.
+// Dialogs: forms, and the confirmation that requires typing a name before something is deleted.
 
 import { button, toast } from './controls.js';
 import { h, put } from './dom.js';

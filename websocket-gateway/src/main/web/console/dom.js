@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Elements. Text only ever becomes a text node: nothing that a record holds is read as markup.
+// DOM helpers. Text always becomes a text node, so a record's content is never parsed as markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
 
@@ -53,8 +53,8 @@ export function put(element, ...children) {
 }
 
 /**
- * The same for what comes anew every few seconds: elements stay where they are, and only what differs is changed. So the focus stays, and what
- * somebody has marked to copy it. A row with `data-id` takes the focus along when it moves.
+ * Updates an element in place for periodic refreshes, changing only what differs, so that focus and text selection stay. A row with `data-id`
+ * keeps the focus when it moves.
  */
 export function refresh(element, ...children) {
   const focused = document.activeElement;

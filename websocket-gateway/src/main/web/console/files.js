@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records in files: as JSON lines or CSV, and back. What is read back is what was saved, to the byte.
+// Writes and reads records as JSON lines or CSV. A round trip keeps every byte.
 
 import { base64 } from './bytes.js';
 import { csvLine, csvRows } from './csv.js';
@@ -47,7 +47,7 @@ export async function* recordsOf(file) {
   else for await (const line of lines(parts)) yield { value: line };
 }
 
-/** As text, in the encoding that its first bytes tell: spreadsheets save UTF-16 too. */
+/** Reads a file as text, in the encoding of its byte order mark, as spreadsheets also save UTF-16. */
 async function* texts(file) {
   const [a, b] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
   const encoding = a === 0xff && b === 0xfe ? 'utf-16le' : a === 0xfe && b === 0xff ? 'utf-16be' : 'utf-8';
@@ -109,7 +109,7 @@ function headers(list) {
   return (list ?? []).map(([name, it]) => [name, bytes(it)]);
 }
 
-/** A string, bytes or null; whoever wrote other JSON there means that JSON. */
+/** Returns a string, bytes or null. Any other JSON value stands for its own JSON text. */
 function bytes(it) {
   if (it === null || it === undefined || typeof it === 'string') return it ?? null;
   const [[form, inner] = [], ...more] = Object.entries(it);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers, sizes and times as people read them, and as inputs have them.
+// Formats numbers, sizes and times for display and for input fields.
 
 import { h } from './dom.js';
 import { settings } from './settings-store.js';

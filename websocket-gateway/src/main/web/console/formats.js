@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What bytes are: told by somebody, or guessed from how they look.
+// The formats of keys and values: chosen by the user, or guessed from the bytes.
 
 import { avro, avroFile, avroJson, isAvroFile } from './avro.js';
 import { bytesOf, hex, isReadable, json, Reader, textOf } from './bytes.js';
@@ -43,7 +43,7 @@ export function cutSize(record, part, as = 'auto') {
   return partOf(record, part, as) === record[part] ? record.truncated?.[part] : record.decoded[part].truncated;
 }
 
-/** The bytes of a key that is shown as that text; null if only decoding can tell. */
+/** Returns the bytes of the key that is displayed as this text; null if keys have to be decoded for a comparison. */
 export function encoded(text, as) {
   const integer = { int32: [4, 'setInt32', Number], int64: [8, 'setBigInt64', BigInt] }[as];
   if (integer && /^-?\d{1,19}$/.test(text)) {
@@ -96,7 +96,7 @@ function guess(it) {
   return text === null ? { as: 'hex', text: null } : { as: 'text', text };
 }
 
-/** Numbers that programs write are mostly small; UUIDs say that they are some; of the others, who can be read to the end. */
+/** Guesses a format: integers are mostly small, UUIDs have version bits, and other formats must parse to the end. */
 function likely(bytes) {
   const small = bytes[0] === 0 || bytes[0] === 0xff;
   if (bytes.length === 4 && small) return 'int32';

@@ -132,7 +132,7 @@ function topics(names) {
   return h('td', null, names.length === 0 ? h('span', { class: 'muted' }, 'none') : names.map((one) => h('div', null, h('a', { href: `#/topics/${name(one)}` }, one))));
 }
 
-/** Those who have the partition; of a share group there may be several. */
+/** Returns the members that are assigned the partition. A share group can have several. */
 function readers(members, { topic, partition }) {
   const found = members.filter((one) => one.assignment.some((of) => of.topic === topic && of.partitions.includes(partition)));
   return found.length === 0

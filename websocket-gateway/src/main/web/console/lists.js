@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Long lists of the broker: searched, sorted and cut into pages where they are, and kept up to date in place.
+// Long lists that the broker searches, sorts and pages, and that refresh in place.
 
 import { api } from './api.js';
 import { button, empty, toast } from './controls.js';
@@ -43,7 +43,7 @@ export function list(page, { path, what = path, source = (query) => api(path, { 
     try {
       found = await source({ ...wanted, size: 50 });
     } catch (refused) {
-      // What the broker does not tell is no trouble of the page.
+      // If the broker rejects the request, its message takes the place of the list.
       if (mine !== turn || ![400, 403].includes(refused.status)) throw refused;
       frame.hidden = true;
       element.hidden = false;

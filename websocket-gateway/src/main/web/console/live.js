@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is being written, as it comes. Paused it costs the broker nothing, for it is only a place in the log.
+// The live view of new records. While paused it costs the broker nothing, as it is only a position in the log.
 
 import { textTest } from './filter.js';
 
@@ -8,7 +8,7 @@ const SHOWN_AT_ONCE = 40;
 const SHOW_MS = 200;
 const WINDOW = { records: 2000, bytes: 1 << 20 };
 
-/** Who is behind for so long cannot keep up, and looks at what is written now. */
+/** A view that lags for this long cannot keep up, and jumps to the end of the topic. */
 const PATIENCE_MS = 2_000;
 
 /** The records of all partitions by their time, with those of each partition in the order of the log. */
@@ -143,7 +143,7 @@ export class Tail {
     return this.#behind.size > 0 && Math.min(...this.#behind.values()) < Date.now() - PATIENCE_MS;
   }
 
-  /** A window that nobody sees, or a burst, keeps the latest. */
+  /** Keeps only the latest records, for a hidden window or a burst. */
   #thin() {
     this.passed += this.#batch.length - SHOWN_AT_ONCE;
     this.#batch.splice(0, this.#batch.length - SHOWN_AT_ONCE);

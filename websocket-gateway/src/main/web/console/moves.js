@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Partitions on their way to other nodes.
+// Partitions that are moving to other nodes.
 
 import { api, name } from './api.js';
 import { toast } from './controls.js';

@@ -58,7 +58,7 @@ function map(reader, length, depth) {
   return Object.fromEntries(Array.from({ length }, () => [String(read(reader, depth + 1)), read(reader, depth + 1)]));
 }
 
-/** Times are the one extension that everybody has. */
+/** Decodes an extension. Timestamps are the only standard type. */
 function extension(reader, length) {
   const type = reader.number('getInt8', 1);
   const data = new Reader(reader.take(length));

@@ -60,7 +60,7 @@ export async function overview(page) {
   });
 }
 
-/** What there is to see for users who may describe the cluster. */
+/** The parts of the page for users that may describe the cluster. */
 function nodeParts(topics) {
   const bytes = chart({
     title: 'Kafka clients, bytes per second',

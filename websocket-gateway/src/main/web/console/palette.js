@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Ctrl K: to any page, topic or group by a part of its name.
+// The Ctrl K palette: jumps to any page, topic or group by a part of its name.
 
 import { api, name } from './api.js';
 import { icon } from './controls.js';

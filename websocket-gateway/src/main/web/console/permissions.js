@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the user may do: pages offer nothing else. The node decides all the same, also where nothing is known here.
+// The user's permissions, so that pages offer only allowed actions. The node still checks every request.
 
 import { api } from './api.js';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Protocol Buffers without their schema: fields by number, each as what it most likely is.
+// Decodes Protocol Buffers without a schema: fields by number, each with its most likely type.
 
 import { DEEPEST, Reader, textOf } from './bytes.js';
 

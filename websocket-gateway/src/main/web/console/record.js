@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One record: its row, and all of it when that is opened.
+// One record: its row, and its expanded details.
 
 import { name, nodeUrl } from './api.js';
 import { bytesOf, hex } from './bytes.js';

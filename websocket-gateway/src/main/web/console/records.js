@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The record browser. What is not looked at is not sent.
+// The record browser. It loads only the records that it shows.
 
 import { addressOf } from './address.js';
 import { gateway, name, search as find } from './api.js';
@@ -23,7 +23,7 @@ const LIVE_ROWS = 500;
 const SETTLED_ROWS = 100;
 const HOUR_MS = 3_600_000;
 
-/** When somebody who types in the filter has come to an end. */
+/** The pause in typing after which the filter is applied. */
 const TYPED_MS = 500;
 
 /** Bytes of each value that the list loads: enough for its line, and most values are not longer. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where a group goes on reading: where to, then what that would do, then doing it. The moves shown are the moves made.
+// Resets a group's offsets in three steps: target, preview, apply. It applies exactly the previewed offsets.
 
 import { api, name } from './api.js';
 import { badge, choice, toast } from './controls.js';

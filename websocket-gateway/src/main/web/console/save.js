@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What was found, as a file; and files, written to a topic.
+// Saves search results to a file, and writes files to a topic.
 
 import { gateway } from './api.js';
 import { fieldsOf, fieldText } from './columns.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Looks for records where they are stored, a page at a time: newest first, or forward from a place. Only what fits comes here.
+// Searches records on the server, a page at a time: newest first, or forward from a position. Only matches reach the browser.
 
 import { search } from './api.js';
 
@@ -113,7 +113,7 @@ export class Search {
       const records = test ? found.filter((record) => this.#fits(record, test)) : found;
       if (records.length * 2 < found.length) tested *= 4; // for each that matches, several are loaded
       this.#rest = rest;
-      // Some is read again for the next page; nobody looks through more than there is.
+      // The next page rereads some records, so the count is capped at the total.
       this.scanned = Math.max(matched + records.length, Math.min(this.scanned + read, this.#total() - remaining));
       this.bytes += bytes;
       this.#shown += records.length;

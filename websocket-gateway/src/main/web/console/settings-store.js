@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What somebody prefers, kept in this browser.
+// The user's preferences, stored in this browser.
 
 const KEY = 'tailrace.console';
 const USUAL = { theme: 'auto', time: 'local', density: 'comfortable', limit: 50 };

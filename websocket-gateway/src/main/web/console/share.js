@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Of a share group: who has which records now, and its dead letters, which can be sent again.
+// A share group's locked records by member, and its dead letters, which can be sent again.
 
 import { gateway, name, search } from './api.js';
 import { button, scrolls, toast } from './controls.js';
@@ -45,7 +45,7 @@ export function shared(page, id) {
     }
   }
 
-  /** The newest of this group. They are looked for once, and when somebody asks: nobody watches them. */
+  /** Loads this group's newest dead letters, once and on request. They are not updated live. */
   async function look() {
     refresh(where, topic ? h('a', { href: `#/topics/${name(topic)}` }, topic) : 'errors.deadletterqueue.topic.name names no topic');
     again.hidden = !topic;

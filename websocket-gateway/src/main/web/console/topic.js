@@ -16,7 +16,7 @@ import { keeps } from './topics.js';
 
 const TABS = [['records', 'Records'], ['consumers', 'Consumers'], ['partitions', 'Partitions'], ['configuration', 'Configuration']];
 
-/** Without a leader nothing is known to be well, whoever was in sync last. */
+/** Without a leader, no replica is shown as in sync. */
 function replica(node, { isr, leader }) {
   const tone = leader < 0 || !isr.includes(node) ? 'out' : 'in';
   return h('span', { class: `replica ${tone}`, title: leader < 0 ? 'no leader' : isr.includes(node) ? 'in sync' : 'not in sync' }, node);

@@ -9,7 +9,7 @@ import { mayCreateTopics, mayOn } from './permissions.js';
 
 const COLUMNS = [[null, 'Select', 'unseen-title'], ['name', 'Topic'], ['partitions', 'Partitions', 'number minor'], [null, 'Replicas', 'number minor'], ['records', 'Records', 'number'], ['bytes', 'Size', 'number minor'], [null, 'Keeps', 'minor'], [null, 'Replication']];
 
-/** What cleaning leaves, in a word; null for users who may not read the settings. */
+/** Summarizes a topic's retention; null if the user may not read its settings. */
 export function keeps({ cleanupPolicy, retentionMs = -1, retentionBytes = -1 }) {
   if (!cleanupPolicy) return null;
   const latest = cleanupPolicy.includes('compact') && 'latest of each key';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys and values on a page: one line of them, or all.
+// Displays keys and values, as one line or in full.
 
 import { inflated, isAvroFile, avroJson } from './avro.js';
 import { bytesOf, hex } from './bytes.js';

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What an operator can say about the gateway.
+ * The gateway's configuration.
  *
  * @param port 0 to let the system choose one
- * @param registryPort a second port, for the schema registry alone; 0 for none
- * @param allowedOrigins pages of which other origins may connect, as browsers write them ({@code https://example.org}); {@code *} for all
+ * @param registryPort a second port that serves only the schema registry; 0 for none
+ * @param allowedOrigins other origins that may connect, as browsers write them ({@code https://example.org}); {@code *} for all
  * @param handshakes how fast each event loop opens WebSockets
- * @param compresses whether records are compressed for clients that want it
- * @param developmentTopic where {@code GET /rest/api/producerMsg} writes; without it there is no such address
- * @param tls how the port encrypts; absent if it does not
+ * @param compresses whether records are compressed for clients that offer it
+ * @param developmentTopic the topic to which {@code GET /rest/api/producerMsg} writes; if absent, that route does not exist
+ * @param tls the port's TLS settings; absent for plain text
  */
 public record GatewayConfig(
         int nodeId,

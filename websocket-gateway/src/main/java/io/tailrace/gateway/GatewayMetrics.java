@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway;
 
-/** What the gateway tells about its work. Called on event loops, for each chunk of records at most: implementations only count. */
+/** The gateway's metrics. Event loops call it, at most once per chunk of records, so implementations must only count. */
 public interface GatewayMetrics {
 
     /** WebSockets were opened, or closed if the number is negative. */
     default void sockets(int change) {}
 
-    /** Somebody wanted to open a WebSocket, and was let in at once, after a while, or not. */
+    /** Counts a WebSocket handshake that was admitted, delayed or rejected. */
     default void handshake(Handshake outcome) {}
 
-    /** What became of it. */
+    /** The outcome of a handshake. */
     enum Handshake {
         ADMITTED,
         HELD,
         REFUSED
     }
 
-    /** Likewise streams of server-sent events. */
+    /** Event streams were opened, or closed if the number is negative. */
     default void streams(int change) {}
 
-    /** Likewise subscriptions. */
+    /** Subscriptions were opened, or closed if the number is negative. */
     default void subscriptions(int change) {}
 
     /** A chunk was handed to a socket. */
     default void delivered(int recordCount, long recordBytes, boolean creditLeft) {}
 
-    /** Records of a browser were written, or not. */
+    /** Counts published records that were written, and those that failed. */
     default void published(int written, int notWritten) {}
 
     /** Counts nothing. */

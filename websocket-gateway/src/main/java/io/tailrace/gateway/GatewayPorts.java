@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What the gateway needs of the node around it.
+ * The services that the gateway needs from its node.
  *
- * @param node who asks when nobody else does
- * @param sessions one for all instances: a client that comes back may meet another
- * @param tails likewise: what the instances read together
+ * @param node the identity for requests that the gateway makes on its own
+ * @param sessions shared by all instances, as a client may reconnect to another one
+ * @param tails the live reads, also shared by all instances
  * @param newcomers sees each HTTP connection first, on its event loop, and may close it
  */
 public record GatewayPorts(
@@ -40,11 +40,11 @@ public record GatewayPorts(
         Telling telling) {
 
     /**
-     * What is told of the node's work.
+     * The node's monitoring data.
      *
-     * @param scrape the node's metrics in Prometheus' text format; from any thread
-     * @param troubles what keeps the node from serving everybody, in sentences; from any thread
-     * @param metrics where the gateway counts its own
+     * @param scrape the node's metrics in Prometheus' text format; any thread may call it
+     * @param troubles the problems that limit the node's service, as sentences; any thread may call it
+     * @param metrics the gateway's own counters
      */
     public record Telling(
             Traffic traffic,

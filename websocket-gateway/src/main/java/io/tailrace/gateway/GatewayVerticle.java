@@ -21,19 +21,18 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gateway on one event loop. All instances listen on the same port; each connection stays with one of them.
+ * The gateway on one event loop. All instances listen on the same port, and each connection stays with one instance.
  *
- * <p>Needs a node that is registered and whose log shards listen. Stopping says goodbye to the connections; it must come before the shards
- * stop.
+ * <p>It needs a registered node with running log shards. It closes its connections when it stops, which must happen before the shards stop.
  */
 public final class GatewayVerticle extends VerticleBase {
 
     private static final String WORKERS = "tailrace-gateway";
 
-    /** How often to look whether it is time for another sample of how far groups are behind. */
+    /** How often to check whether the next sample of group lag is due. */
     private static final long SAMPLE_MS = 5_000;
 
-    /** Vert.x binds all that listen on the same negative port to one free port; far below the numbers that Kafka listeners use. */
+    /** Vert.x binds all servers with the same negative port to one free port. This one is far below those of the Kafka listeners. */
     private static final int FREE_PORT = -1_000_000;
 
     private final GatewayConfig config;
@@ -42,14 +41,14 @@ public final class GatewayVerticle extends VerticleBase {
     private volatile @Nullable Listener listener;
     private @Nullable WorkerExecutor workers;
 
-    /** @param onListening told the port when this instance listens, on its event loop */
+    /** @param onListening receives the port when this instance listens, on its event loop */
     public GatewayVerticle(GatewayConfig config, GatewayPorts ports, IntConsumer onListening) {
         this.config = config;
         this.ports = ports;
         this.onListening = onListening;
     }
 
-    /** For {@link GatewayPorts}: the publishers that a node remembers. */
+    /** Creates the node's publish sessions, for {@link GatewayPorts}. */
     public static PublishSessions sessions() {
         return new PublishSessions(Limits.defaults());
     }
@@ -108,7 +107,7 @@ public final class GatewayVerticle extends VerticleBase {
         });
     }
 
-    /** Shows this certificate in handshakes from now on; does nothing if the port does not encrypt. Any thread. */
+    /** Uses this certificate for new connections; does nothing without TLS. Any thread may call it. */
     public Future<Boolean> renew(ServerSSLOptions tls) {
         Listener made = listener;
         return made == null || config.tls().isEmpty() ? Future.succeededFuture(false) : made.renew(tls);

@@ -10,16 +10,19 @@ import io.vertx.core.http.ServerWebSocket;
 @FunctionalInterface
 public interface KafkaSockets {
 
-    /** The part of one event loop; called on it. */
+    /** Creates the part for one event loop. Call it on that event loop. */
     Loop open(Vertx vertx, Context context);
 
-    /** Those of one event loop; but for {@link #drain}, called on it. */
+    /** The Kafka connections of one event loop. All methods except {@link #drain} run on that event loop. */
     interface Loop {
 
-        /** Takes over a WebSocket that has just been opened, for good; or closes it if there is no room. */
+        /** Takes over a newly opened WebSocket, or closes it if a connection limit is reached. */
         void take(ServerWebSocket socket);
 
-        /** Answers what is in hand, takes no more; completes when no connection is left, or the time for it is over. Any thread. */
+        /**
+         * Finishes running requests and accepts no new ones. Completes when all connections are closed, or after a timeout. Any thread may
+         * call it.
+         */
         Future<Void> drain();
     }
 }

@@ -13,9 +13,9 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public interface Access {
 
     /**
-     * Answers at once.
+     * Checks a permission without blocking.
      *
-     * @param resource name of the topic or group; {@code kafka-cluster} for the cluster
+     * @param resource the name of the topic or group; {@code kafka-cluster} for the cluster
      */
     boolean allows(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource);
 
@@ -24,41 +24,41 @@ public interface Access {
         return allows(principal, host, operation, type, "any");
     }
 
-    /** Who shows the certificate of a connection; everybody without one is {@code User:ANONYMOUS}. */
+    /** Returns the principal of a connection's client certificate, or {@code User:ANONYMOUS} if there is none. */
     default KafkaPrincipal holder(SSLSession session) {
         return KafkaPrincipal.ANONYMOUS;
     }
 
-    /** Whether visitors have to say who they are. */
+    /** Whether clients must authenticate. */
     default boolean asksWho() {
         return false;
     }
 
-    /**
-     * A code over a text that only the cluster can make: with what it keeps of the user's password, and so another after that has changed. Empty if not every node of the
-     * cluster knows the user.
-     */
+    /** Signs a text with the user's stored credential, so the signature changes with the password. Empty unless all nodes know the user. */
     default Optional<byte[]> seal(String user, byte[] text) {
         return Optional.empty();
     }
 
-    /** Who has a token of the company's log-in service; fails with words for the visitor, the log has the cause. At once if the service's keys are known. */
+    /**
+     * Verifies a token of the identity provider; completes at once if the provider's keys are cached. The message of a failure is for the
+     * client, and the log has the cause.
+     */
     default Future<Bearer> bearer(String token) {
         return Future.failedFuture("tokens of a log-in service are not taken here");
     }
 
-    /** @param untilMs when the token ends */
+    /** @param untilMs the token's expiry time */
     record Bearer(KafkaPrincipal principal, long untilMs) {}
 
-    /** Where browsers log in; empty if they ask for a name and a password themselves. */
+    /** The identity provider; empty if browsers prompt for a name and password. */
     default Optional<LoginService> loginService() {
         return Optional.empty();
     }
 
-    /** Has it written to the audit topic, if there is one. */
+    /** Writes an event to the audit topic, if auditing is on. */
     default void tell(AccessEvent event) {}
 
-    /** Whether this is the password of that user. Takes milliseconds of CPU, on another thread. */
+    /** Verifies a user's password. It takes milliseconds of CPU, on another thread. */
     default Future<Boolean> knows(String user, String password) {
         return Future.succeededFuture(false);
     }

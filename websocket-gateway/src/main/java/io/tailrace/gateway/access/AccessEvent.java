@@ -4,12 +4,12 @@ package io.tailrace.gateway.access;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * Something for the audit: a log-in, a refusal, a token that was made.
+ * An audit event: a login, a denied operation or a new token.
  *
- * @param operation LOGIN, or the name of the permission that is missing
- * @param resourceType and the resource's name: what it was about
- * @param outcome NONE if it was done
- * @param details without anything secret
+ * @param operation LOGIN, or the name of the missing permission
+ * @param resourceType the type of the affected resource
+ * @param outcome NONE on success
+ * @param details free of secrets
  */
 public record AccessEvent(
         KafkaPrincipal principal,
@@ -24,12 +24,12 @@ public record AccessEvent(
 
     private static final String DONE = "NONE";
 
-    /** @param how such as Basic */
+    /** @param how the authentication method, such as Basic */
     public static AccessEvent login(KafkaPrincipal principal, String host, String how) {
         return new AccessEvent(principal, host, LOGIN, "LISTENER", "HTTP", DONE, how);
     }
 
-    /** Of somebody of whom nothing else is known than what he says. */
+    /** A failed login. It has no principal, as the client's identity is unverified. */
     public static AccessEvent noLogin(String host, String how, String reason) {
         return new AccessEvent(
                 KafkaPrincipal.ANONYMOUS,
@@ -46,7 +46,7 @@ public record AccessEvent(
                 visitor.principal(), visitor.host(), operation, resourceType, resource, "AUTHORIZATION_FAILED", "");
     }
 
-    /** A token for a page, which lets in whoever has it. */
+    /** The creation of a bearer token for a page. */
     public static AccessEvent tokenMade(Visitor maker, Token token) {
         return new AccessEvent(
                 maker.principal(),

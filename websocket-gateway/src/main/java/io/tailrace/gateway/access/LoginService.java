@@ -8,16 +8,17 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * The company's own log-in service, to which browsers are sent, and from which they come back with a code (OpenID Connect, authorization code with PKCE). Any thread.
+ * The external identity provider (OpenID Connect, authorization code with PKCE). Browsers are redirected to it and return with a code.
+ * Thread-safe.
  */
 public interface LoginService {
 
     /**
-     * One log-in that has begun. The browser keeps it in a cookie meanwhile, so any node can end it.
+     * A login in progress. The browser keeps it in a cookie, so any node can complete it.
      *
-     * @param state comes back with the code, and shows that this browser has asked for it
-     * @param nonce comes back in the token, and shows that it was made for this log-in
-     * @param verifier shows the service that who brings the code is who asked (PKCE, RFC 7636)
+     * @param state returns with the code, and proves that this browser started the login
+     * @param nonce returns in the token, and proves that the token belongs to this login
+     * @param verifier proves to the provider that the code is redeemed by the party that requested it (PKCE, RFC 7636)
      */
     record Attempt(String state, String nonce, String verifier) {
 
@@ -34,7 +35,7 @@ public interface LoginService {
             return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
         }
 
-        /** Empty if it is none. */
+        /** Parses a cookie's text; empty if it is malformed. */
         public static Optional<Attempt> parse(String text) {
             String[] parts = text.split("\\.", -1);
             return parts.length == 3 ? Optional.of(new Attempt(parts[0], parts[1], parts[2])) : Optional.empty();
@@ -45,15 +46,15 @@ public interface LoginService {
         }
     }
 
-    /** Where browsers come back to, if that is not the address by which they came. */
+    /** The configured redirect URL; empty to use the address that the browser used. */
     Optional<URI> callback();
 
     /** The address of the page where the user logs in. */
     Future<URI> page(Attempt attempt, URI callback);
 
-    /** The token that a code stands for; {@link Access#bearer} says whose it is. Fails if it is not for this log-in. */
+    /** Exchanges a code for a token, which {@link Access#bearer} verifies. Fails if the token belongs to another login. */
     Future<String> redeem(Attempt attempt, URI callback, String code);
 
-    /** Where the user logs out of the service itself; empty if that cannot be told. */
+    /** Returns the provider's logout address; empty if it is unknown. */
     Future<Optional<URI>> farewell(String token);
 }

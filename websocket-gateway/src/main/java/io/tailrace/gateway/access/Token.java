@@ -20,15 +20,15 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What lets a page in that cannot log in: who it is, for how long, and what it may do at most. It is sealed with what the cluster keeps of its maker's password, so it
- * counts on every node, and no longer than that password does.
+ * A bearer token for a page that cannot log in: a user, an expiry time and limits on access. It is signed with the stored credential of its
+ * creator, so it is valid on every node until that password changes.
  *
- * @param maker the user who made it, and answers for it
- * @param user as whom its bearer comes
- * @param untilMs when it ends
- * @param topics names; those that end with an asterisk stand for all that begin so; empty for all
- * @param keys of the records that may be read and written; null for all records
- * @param data JSON object that others see where the bearer is present
+ * @param maker the user that created the token and is responsible for it
+ * @param user the user that the bearer acts as
+ * @param untilMs the expiry time
+ * @param topics topic names, where a trailing asterisk marks a prefix; empty for all
+ * @param keys the keys of the records that may be read and written; null for all records
+ * @param data a JSON object that other subscribers see in presence lists
  */
 public record Token(
         String maker,
@@ -46,19 +46,19 @@ public record Token(
 
     private static final String TOPICS = "topics";
 
-    /** In place of {@link #TOPICS} if there are keys. Nodes of releases that do not know keys miss the other field and reject the token, as they would open all records. */
+    /** Replaces {@link #TOPICS} in a token with keys. Older releases would ignore the keys and allow all records; this way they reject the token. */
     private static final String TOPICS_OF_KEYS = "keyTopics";
 
     public Token {
         topics = List.copyOf(topics);
     }
 
-    /** For all records. */
+    /** A token for all keys. */
     public Token(String maker, String user, long untilMs, List<String> topics, boolean reads, boolean writes) {
         this(maker, user, untilMs, topics, reads, writes, null, NO_DATA);
     }
 
-    /** Empty if its maker has no password that the whole cluster knows. */
+    /** Returns the signed token; empty if its creator has no password that all nodes know. */
     public Optional<String> seal(Access access) {
         JsonObject fields = new JsonObject()
                 .put("by", maker)
@@ -77,7 +77,7 @@ public record Token(
         return access.seal(maker, said.getBytes(US_ASCII)).map(seal -> said + "." + text(seal));
     }
 
-    /** Empty unless it was sealed here, or on another node of the cluster. Says nothing about its time. */
+    /** Verifies and parses a token; empty unless a node of this cluster signed it. It does not check the expiry time. */
     static Optional<Token> open(String sealed, Access access) {
         int dot = sealed.indexOf('.');
         if (dot < 0) {
@@ -118,7 +118,7 @@ public record Token(
                 .toList());
     }
 
-    /** The keys for people, beginnings with an asterisk. */
+    /** Returns the keys for display, with an asterisk after each prefix. */
     List<String> keyTexts() {
         return keys == null
                 ? List.of()
@@ -130,7 +130,7 @@ public record Token(
                         .toList();
     }
 
-    /** Whether its bearer may ask for that at all; the rules of access decide too. */
+    /** Whether the token allows this operation. The ACLs must allow it too. */
     boolean covers(AclOperation operation, ResourceType type, String name) {
         return switch (type) {
             case TOPIC ->

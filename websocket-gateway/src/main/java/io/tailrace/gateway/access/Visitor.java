@@ -12,23 +12,23 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is at the other end, and what it may do.
+ * A client's identity and permissions.
  *
- * @param token of this cluster by which it came; empty if it logged in, or did not have to
- * @param untilMs when its token ends, whoever made that; {@link #FOREVER} without one
- * @param name that the client has chosen for itself; empty if it has not
+ * @param token the cluster's token that the client presented; empty if it used another login, or none
+ * @param untilMs the expiry time of its token, from any issuer; {@link #FOREVER} without a token
+ * @param name the name that the client chose for itself; empty for none
  */
 public record Visitor(
         KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs, String name) {
 
     public static final long FOREVER = Long.MAX_VALUE;
 
-    /** One without a name. */
+    /** A client without a chosen name. */
     public Visitor(KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs) {
         this(principal, host, access, token, untilMs, "");
     }
 
-    /** One who did not come by a token. */
+    /** A client without a token. */
     public Visitor(KafkaPrincipal principal, String host, Access access) {
         this(principal, host, access, Optional.empty(), FOREVER);
     }
@@ -38,7 +38,7 @@ public record Visitor(
         return new Visitor(principal, host == null ? "" : host, access);
     }
 
-    /** The bearer of a token; empty if it is not one of this cluster. */
+    /** Returns the identity of a token's bearer; empty if this cluster did not sign the token. */
     public static Optional<Visitor> bearing(String sealed, String host, Access access) {
         return Token.open(sealed, access)
                 .map(token -> new Visitor(
@@ -56,12 +56,12 @@ public record Visitor(
                 .isPresent();
     }
 
-    /** The same with a name. */
+    /** Returns a copy with this name. */
     public Visitor named(String chosen) {
         return new Visitor(principal, host, access, token, untilMs, chosen);
     }
 
-    /** As operators see it among the members of a group: its name, else the user's; empty for neither. */
+    /** The client id that operators see in groups: the chosen name, else the user's name, else empty. */
     public String clientId() {
         return name.isEmpty() ? user() : name;
     }
@@ -71,7 +71,7 @@ public record Visitor(
         return token.map(Token::keys).orElse(null);
     }
 
-    /** What a filter may show the visitor; null if it asks for other keys only, and the audit gets that. */
+    /** Restricts a filter to the allowed keys. Returns null, and writes an audit event, if none of its keys is allowed. */
     public @Nullable Filter narrowed(Filter filter, String topic) {
         KeyScope keys = keys();
         Filter narrowed = keys == null ? filter : filter.within(keys);
@@ -81,7 +81,7 @@ public record Visitor(
         return narrowed;
     }
 
-    /** Why the visitor may not write a record with this key; null if it may. The audit gets refusals. */
+    /** Returns why the client may not write this key, or null if it may. A denial goes to the audit log. */
     public @Nullable String refusalToWrite(byte @Nullable [] key, String topic) {
         KeyScope keys = keys();
         if (keys == null || keys.contains(key)) {
@@ -98,12 +98,12 @@ public record Visitor(
         return principal.equals(KafkaPrincipal.ANONYMOUS) ? "" : principal.getName();
     }
 
-    /** Whether a token's time is over. */
+    /** Whether the token has expired. */
     public boolean isOver(long nowMs) {
         return untilMs <= nowMs;
     }
 
-    /** On a topic. */
+    /** Checks a permission on a topic. */
     public boolean may(AclOperation operation, String topic) {
         return may(operation, ResourceType.TOPIC, topic);
     }
@@ -112,7 +112,7 @@ public record Visitor(
         return may(operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
-    /** Refusals are told to the audit. */
+    /** Checks a permission, and reports a denial to the audit log. */
     public boolean may(AclOperation operation, ResourceType type, String name) {
         boolean may = has(operation, type, name);
         if (!may) {
@@ -121,17 +121,17 @@ public record Visitor(
         return may;
     }
 
-    /** As {@link #may(AclOperation, String)}, where a no refuses nothing: what somebody may not see is left out of a list. */
+    /** Like {@link #may(AclOperation, String)}, but without an audit event. Lists use it to omit topics that the client may not see. */
     public boolean sees(String topic) {
         return has(AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
     }
 
-    /** The same for the cluster as a whole, of which pages ask every few seconds. */
+    /** Like {@link #sees}, for the cluster. The console checks this every few seconds. */
     public boolean seesCluster() {
         return has(AclOperation.DESCRIBE, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
-    /** Whether the visitor may change the rules of access, and so could read everything. */
+    /** Whether the client may change ACLs, and so could grant itself access to everything. */
     public boolean administers() {
         return has(AclOperation.ALTER, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }

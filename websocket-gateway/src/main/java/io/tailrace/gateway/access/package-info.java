@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Who is at the other end, and what it may do. Immutable values; any thread. */
+/** The identity and permissions of clients. The values are immutable and thread-safe. */
 @NullMarked
 package io.tailrace.gateway.access;
 

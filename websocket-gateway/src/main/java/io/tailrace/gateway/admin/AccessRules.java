@@ -24,7 +24,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** Who may do what: Kafka's access control lists. */
+/** The admin routes for Kafka's access control lists (ACLs). */
 final class AccessRules {
 
     private static final int VERSION = 3;
@@ -63,7 +63,7 @@ final class AccessRules {
                     AclPermissionType.fromString(or(ask.field("permission", String.class), "allow")));
         }
 
-        /** The rule as people mean it: {@code orders-*} covers all names that begin so. Kafka takes the asterisk for a part of the name, so that the rule covers nothing. */
+        /** Turns a name like {@code orders-*} into a prefix rule. Kafka would take the asterisk literally, so the rule would match nothing. */
         Rule meant() {
             if (!host.equals(ANYWHERE) && !NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host)) {
                 throw AdminException.invalid("host must be an IP address, or * for all; host names are not resolved");
@@ -175,7 +175,7 @@ final class AccessRules {
                 });
     }
 
-    /** Deletes the rule that the body is; without a pattern also the one that {@link #create} makes of the same body. */
+    /** Deletes the rule in the body. If the body has no pattern, it also deletes the rule that {@link #create} makes from that body. */
     Future<JsonObject> delete(AdminCall ask) {
         Rule rule = Rule.of(ask);
         boolean isExact = ask.body().containsKey("pattern") || rule.name().indexOf('*') < 0;

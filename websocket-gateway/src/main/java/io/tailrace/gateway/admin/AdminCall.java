@@ -11,10 +11,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request, parsed.
+ * A parsed admin request.
  *
- * @param path what stands at the places in braces of the route's path, in order
- * @param query parameters of the address
+ * @param path the values of the route's path parameters, in order
+ * @param query the query parameters
  * @param body empty if there is none
  */
 record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, JsonObject body) {
@@ -27,7 +27,7 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         return query.getOrDefault(parameter, "");
     }
 
-    /** Whether a text has all words of the parameter {@code search}, in whatever order and case. */
+    /** Matches texts that contain all words of the parameter {@code search}, in any order and case. */
     Predicate<String> search() {
         List<String> words =
                 List.of(text("search").toLowerCase(Locale.ROOT).strip().split("\\s+"));
@@ -37,7 +37,7 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         };
     }
 
-    /** Best first: the name that was searched for, names that begin so, then all others, each by name. */
+    /** Orders names by relevance: an exact match of the search, then prefix matches, then the rest, each alphabetically. */
     Comparator<String> byRelevance() {
         String wanted = text("search").toLowerCase(Locale.ROOT).strip();
         return Comparator.comparing(
@@ -50,7 +50,7 @@ record AdminCall(Visitor visitor, List<String> path, Map<String, String> query, 
         return "true".equals(query.get(parameter));
     }
 
-    /** A whole number of the address within bounds; {@code usual} if it is not given. */
+    /** Returns an integer query parameter within bounds, or {@code usual} if it is absent. */
     int number(String parameter, int usual, int least, int most) {
         String text = query.get(parameter);
         if (text == null) {

@@ -6,7 +6,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** A request that is refused, in Kafka's terms and in HTTP's. */
+/** A rejected admin request, with its Kafka error and HTTP status. */
 public final class AdminException extends RuntimeException {
 
     private final Errors error;
@@ -24,14 +24,14 @@ public final class AdminException extends RuntimeException {
         return new AdminException(Errors.RESOURCE_NOT_FOUND, text);
     }
 
-    /** @throws AdminException unless the code is that of no error */
+    /** @throws AdminException unless the code is NONE */
     static void check(short code, @Nullable String text) {
         if (code != Errors.NONE.code()) {
             throw new AdminException(Errors.forCode(code), text);
         }
     }
 
-    /** Whether there is no such thing. */
+    /** Whether the resource does not exist. */
     boolean isMissing() {
         return httpStatus() == 404;
     }

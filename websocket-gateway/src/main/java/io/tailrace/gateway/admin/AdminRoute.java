@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** One address and method of the administration; the path has names in braces, as in the OpenAPI document. */
+/** The method and path of an admin route. Path parameters are in braces, as in the OpenAPI document. */
 public final class AdminRoute {
 
     private static final Pattern PLACE = Pattern.compile("\\{([a-z]+)}");
@@ -39,19 +39,19 @@ public final class AdminRoute {
         return patienceMs;
     }
 
-    /** What stands in braces, in order. */
+    /** Returns the names of the path parameters, in order. */
     public List<String> places() {
         return PLACE.matcher(path).results().map(found -> found.group(1)).toList();
     }
 
     /**
-     * Answers a request; a refusal is a failure with {@link AdminException}.
+     * Handles a request. A rejection fails the future with {@link AdminException}.
      *
-     * @param places what the address has at the {@link #places}
+     * @param places the values of the path parameters, see {@link #places}
      * @param body empty if there is none
      */
     public Future<JsonObject> answer(Visitor visitor, List<String> places, Map<String, String> query, JsonObject body) {
-        // A refusal before anything was asked is one like any other.
+        // Turns a synchronous exception into a failed future.
         return Future.succeededFuture().compose(now -> answer.apply(new AdminCall(visitor, places, query, body)));
     }
 }

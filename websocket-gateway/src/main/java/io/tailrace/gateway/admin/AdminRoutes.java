@@ -14,18 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** What can be administered over HTTP, all of it below {@link #PREFIX}. One event loop. */
+/** The table of all admin routes, which are below {@link #PREFIX}. Belongs to one event loop. */
 public final class AdminRoutes {
 
     public static final String PREFIX = "/v1/admin/";
 
-    /** Longer than any answer of the cluster takes, a reset of a large group included. */
+    /** The request timeout. It exceeds the cluster's slowest response, including the reset of a large group. */
     private static final long PATIENCE_MS = 60_000;
 
     private final List<AdminRoute> table = new ArrayList<>();
     private final LagSampler sampler;
 
-    /** What this needs of the node around it. */
+    /** The services that the routes need from the node. */
     public record Ports(
             int nodeId,
             KafkaApis apis,
@@ -107,13 +107,13 @@ public final class AdminRoutes {
         table.add(new AdminRoute(method, PREFIX + path, PATIENCE_MS, answer));
     }
 
-    /** Adds a POST that is answered when the moves it began are over. */
+    /** Adds a POST route that responds when its replica moves have finished. */
     private void addPatient(String path, Function<AdminCall, Future<JsonObject>> answer) {
         table.add(new AdminRoute(
                 "POST", PREFIX + path, TimeUnit.SECONDS.toMillis(NodeRemoval.MOST_SECONDS) + PATIENCE_MS, answer));
     }
 
-    /** Each address and method there is. */
+    /** Returns all routes. */
     public List<AdminRoute> table() {
         return List.copyOf(table);
     }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 
-/** How much clients may ask for: by user, client id or address. */
+/** The admin routes for quotas, by user, client id or address. */
 final class ClientQuotas {
 
     private final KafkaApis apis;
@@ -24,7 +24,7 @@ final class ClientQuotas {
         this.apis = apis;
     }
 
-    /** An entity's name is null where it is the default of its kind. */
+    /** Lists quotas. An entity's name is null for the default of its type. */
     Future<JsonObject> list(AdminCall ask) {
         Page page = Page.of(ask);
         Predicate<String> search = ask.search();
@@ -53,7 +53,7 @@ final class ClientQuotas {
         return new JsonObject().put("entity", entity).put("values", values);
     }
 
-    /** Sets the numbers in {@code values}; one that is null goes. */
+    /** Sets the quotas in {@code values}; null removes one. */
     Future<JsonObject> alter(AdminCall ask) {
         EntryData entry = new EntryData();
         for (Object part : ask.required("entity", JsonArray.class)) {

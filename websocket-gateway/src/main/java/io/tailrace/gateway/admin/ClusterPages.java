@@ -17,7 +17,7 @@ import java.util.OptionalLong;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The cluster as a whole: nodes, disks, traffic. */
+/** The admin routes for the whole cluster: nodes, disks and traffic. */
 final class ClusterPages {
 
     private final int nodeId;
@@ -125,7 +125,7 @@ final class ClusterPages {
         return directories;
     }
 
-    /** Of a node that is away: what it last had. */
+    /** Adds a node's directories. For an offline node, these are the last known ones. */
     private static void add(JsonArray directories, int id, PartitionStats.Node node, boolean isReached) {
         node.directories()
                 .values()

@@ -25,7 +25,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.Altera
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 
-/** The configuration of one kind of thing: topics, groups or nodes. */
+/** The admin routes for the configuration of one resource type: topics, groups or nodes. */
 final class ConfigPages {
 
     private final KafkaApis apis;
@@ -88,7 +88,7 @@ final class ConfigPages {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Sets and resets. */
+    /** Sets keys and resets keys to their defaults. */
     Future<JsonObject> alter(AdminCall ask) {
         AlterConfigsResource resource =
                 new AlterConfigsResource().setResourceType(type.id()).setResourceName(ask.name());

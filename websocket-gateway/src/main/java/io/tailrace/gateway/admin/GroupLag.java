@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How far a group is behind: in records, and in time. One event loop. */
+/** Computes a group's lag in records and in time. Belongs to one event loop. */
 final class GroupLag {
 
     private final MetadataView metadata;
@@ -26,7 +26,7 @@ final class GroupLag {
                 .sum();
     }
 
-    /** The position with most of the lag; null if there is none. */
+    /** Returns the position with the largest lag; null if there is no lag. */
     static GroupOffsets.@Nullable Committed most(List<GroupOffsets.Committed> positions) {
         return positions.stream()
                 .filter(position -> position.lag() > 0)
@@ -34,7 +34,7 @@ final class GroupLag {
                 .orElse(null);
     }
 
-    /** The age of the first record that is not read yet, where most are not; 0 at the end, -1 if it is not known. Never fails. */
+    /** Returns the age of the first unread record in the partition with the largest lag: 0 without lag, -1 if unknown. Never fails. */
     Future<Long> ms(List<GroupOffsets.Committed> positions) {
         return positions.stream()
                 .max(Comparator.comparingLong(GroupOffsets.Committed::lag))
@@ -42,7 +42,7 @@ final class GroupLag {
                 .orElse(Future.succeededFuture(0L));
     }
 
-    /** In one partition. */
+    /** Returns the age of the first unread record in one partition. */
     Future<Long> ms(GroupOffsets.Committed position) {
         if (position.lag() <= 0) {
             return Future.succeededFuture(position.lag());

@@ -13,10 +13,10 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 
-/** Where groups are. */
+/** Reads the committed offsets of groups. */
 final class GroupOffsets {
 
-    /** The last version that speaks of topics by name. */
+    /** The last API version that identifies topics by name. */
     private static final int BY_NAME = 9;
 
     private final KafkaApis apis;
@@ -28,13 +28,13 @@ final class GroupOffsets {
     }
 
     /**
-     * Where a group is in one partition.
+     * A group's committed offset in one partition.
      *
-     * @param end the high watermark; -1 if it is not known here
+     * @param end the high watermark; -1 if unknown
      */
     record Committed(TopicPartition partition, long offset, int leaderEpoch, String metadata, long end) {
 
-        /** In records; -1 if it is not known. */
+        /** Returns the lag in records; -1 if unknown. */
         long lag() {
             return end < 0 ? -1 : Math.max(0, end - offset);
         }
@@ -50,7 +50,7 @@ final class GroupOffsets {
         }
     }
 
-    /** Sorted by partition; a group that may not be looked at, or is just moving, has none. */
+    /** Returns each group's offsets, sorted by partition. A group has none if access is denied or its coordinator is moving. */
     Future<Map<String, List<Committed>>> committed(Visitor visitor, List<String> groups) {
         if (groups.isEmpty()) {
             return Future.succeededFuture(Map.of());

@@ -25,10 +25,10 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Changes of groups. Offsets are set as Kafka's own tool sets them: by a commit from outside, which a group with members refuses. */
+/** The admin routes that change groups. Like Kafka's tool, they set offsets by an external commit, which a group with members rejects. */
 final class GroupOperations {
 
-    /** The last version that speaks of topics by name. */
+    /** The last API version that identifies topics by name. */
     private static final int BY_NAME = 9;
 
     private static final int NO_GENERATION = -1;
@@ -59,7 +59,7 @@ final class GroupOperations {
                 });
     }
 
-    /** Moves a group; with {@code dryRun} tells what would be done. */
+    /** Resets a group's offsets. With {@code dryRun} it only returns the new offsets. */
     Future<JsonObject> reset(AdminCall ask) {
         ResetTargets.Target target = ResetTargets.Target.of(ask);
         String topic = ask.field("topic", String.class);
@@ -82,8 +82,8 @@ final class GroupOperations {
                         .partitions()
                         .forEach(partition -> current.putIfAbsent(new TopicPartition(topic, partition.index()), -1L));
             }
-            // What the group has not read yet of a topic that it reads is moved too: it would begin there where nobody
-            // meant it to.
+            // Partitions without a committed offset are reset too; otherwise the group would start them at an
+            // unintended offset.
             for (String read : current.keySet().stream()
                     .map(TopicPartition::topic)
                     .distinct()
@@ -157,7 +157,7 @@ final class GroupOperations {
         AdminException.check(error, members ? "the group has members; stop them first" : null);
     }
 
-    /** Forgets where a group of any kind is in a topic. */
+    /** Deletes the offsets of a group of any type in one topic. */
     Future<JsonObject> deleteOffsets(AdminCall ask) {
         String topic = ask.text("topic");
         if (topic.isEmpty()) {
@@ -174,7 +174,7 @@ final class GroupOperations {
         return failure instanceof AdminException refused && refused.isMissing();
     }
 
-    /** Of any kind but a share group. */
+    /** Deletes the offsets of a group that is not a share group. */
     private Future<JsonObject> deleteCommitted(AdminCall ask, String topic) {
         return offsets.committed(ask.visitor(), List.of(ask.name()))
                 .compose(all -> {

@@ -28,7 +28,7 @@ import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Consumer groups: who is in them, and how far behind. Members and lag are asked for the groups of a page alone. */
+/** The admin routes that describe consumer groups. Members and lag are requested only for the groups on the current page. */
 final class GroupPages {
 
     private static final String CONSUMER = "consumer";
@@ -37,7 +37,7 @@ final class GroupPages {
     /** States of groups without members. */
     private static final Set<String> EMPTY = Set.of("Empty", "Dead");
 
-    /** Partitions of a group of which it is told how old their first unread record is. */
+    /** Maximum partitions per group for which the age of the first unread record is reported. */
     private static final int MOST_TIMED = 200;
 
     private final MetadataView metadata;
@@ -85,7 +85,7 @@ final class GroupPages {
         });
     }
 
-    /** By lag as it was a moment ago: to know that of now, all groups would have to be asked for each page. */
+    /** Sorts by the last sampled lag, as the current lag would need a request for every group on each page. */
     private Comparator<ListedGroup> order(AdminCall ask) {
         Comparator<ListedGroup> byId = Comparator.comparing(ListedGroup::groupId);
         Comparator<ListedGroup> order =
@@ -113,7 +113,7 @@ final class GroupPages {
         return report.fallsBehind(group.groupId(), hasMembers(group));
     }
 
-    /** A page by what it shows, which is of now. */
+    /** Sorts one page again, by the current values that it shows. */
     private static JsonArray asShown(AdminCall ask, JsonArray rows) {
         String field =
                 switch (ask.text("sort")) {
@@ -190,7 +190,7 @@ final class GroupPages {
         return Future.all(futures).map(CompositeFuture::list);
     }
 
-    /** Of each group. */
+    /** Returns the members of each group. */
     Future<Map<String, List<MemberSummary>>> members(AdminCall ask, List<ListedGroup> groups) {
         List<String> modern = new ArrayList<>();
         List<String> streams = new ArrayList<>();
@@ -214,9 +214,9 @@ final class GroupPages {
     }
 
     /**
-     * A group of any kind.
+     * The description of a group of any type.
      *
-     * @param topology of a group of Kafka Streams; empty for others
+     * @param topology that of a streams group; empty for others
      */
     private record Described(
             String id,
@@ -296,7 +296,7 @@ final class GroupPages {
                         "authorizedOperations", UserPermissions.on(ResourceType.GROUP, ask.name(), ask.visitor())));
     }
 
-    /** Of any kind but a share group. */
+    /** Describes a group that is not a share group. */
     private Future<JsonObject> describeOther(AdminCall ask) {
         String id = ask.name();
         Future<Described> described = described(ask, id);
@@ -311,7 +311,7 @@ final class GroupPages {
         });
     }
 
-    /** Of whatever kind it is. */
+    /** Describes a group of unknown type. */
     private Future<Described> described(AdminCall ask, String id) {
         List<String> one = List.of(id);
         return Future.all(modern(ask, one), classic(ask, one))
@@ -332,7 +332,7 @@ final class GroupPages {
                 });
     }
 
-    /** Before the first group there is no topic that holds groups, and so no coordinator to say that there is no such group. */
+    /** Before the first group, the offsets topic does not exist, so no coordinator can report that a group is missing. */
     private AdminException missing(String id, Errors error) {
         boolean none = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME).isEmpty();
         return none || error == Errors.GROUP_ID_NOT_FOUND

@@ -10,18 +10,18 @@ import org.apache.kafka.common.protocol.ApiMessage;
 public interface KafkaApis {
 
     /**
-     * Asks on behalf of a visitor, with whose rights. Completes on the context that asked; fails if there is no answer.
+     * Sends a request with a client's permissions. Completes on the caller's context, and fails if there is no response.
      *
-     * @param version of the API
+     * @param version the API version
      */
     Future<ApiMessage> ask(Visitor visitor, short version, ApiMessage request);
 
-    /** As {@link #ask(Visitor, short, ApiMessage)}, of this node and no other. */
+    /** Like {@link #ask(Visitor, short, ApiMessage)}, but sends the request to the given node. */
     default Future<ApiMessage> askNode(int node, Visitor visitor, short version, ApiMessage request) {
         return ask(visitor, version, request);
     }
 
-    /** As {@link #ask(Visitor, short, ApiMessage)}, with the response's class known. */
+    /** Like {@link #ask(Visitor, short, ApiMessage)}, with a typed response. */
     default <R extends ApiMessage> Future<R> ask(Visitor visitor, int version, ApiMessage request, Class<R> response) {
         return ask(visitor, (short) version, request).map(response::cast);
     }

@@ -14,25 +14,25 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far all groups have been behind lately, as {@link LagSampler} found it; an hour of it, less where there are very many groups. One for all
- * event loops; any thread.
+ * The recent lag of all groups, as {@link LagSampler} measured it. It covers an hour, or less if there are very many groups. All event loops
+ * share it; it is thread-safe.
  *
- * <p>A sample that takes long is taken rarely, and more rarely while nobody looks at this history or nothing happens to any group.
+ * <p>The longer a sample takes, the less often one is taken. Samples are rarer still while the history has no readers or all groups are idle.
  */
 public final class LagHistory {
 
     static final long INTERVAL_MS = 5_000;
 
-    /** Between two samples at the most. */
+    /** The maximum pause between two samples. */
     private static final long LONGEST_PAUSE_MS = 20 * INTERVAL_MS;
 
-    /** While nothing happens to any group, and nobody looks. */
+    /** The pause between samples while all groups are idle and the history has no readers. */
     private static final long CALM_PAUSE_MS = 6 * INTERVAL_MS;
 
-    /** Somebody looks at a history who has done so within this time. */
+    /** The history counts as watched for this long after a read. */
     private static final long ATTENTION_MS = 60_000;
 
-    /** Samples may take one part in so many of the time while somebody looks, and while nobody does. */
+    /** Sampling may use one part in this many of the time, while the history is watched and while it is not. */
     private static final long SHARE_WATCHED = 20;
 
     private static final long SHARE_UNWATCHED = 200;
@@ -40,10 +40,10 @@ public final class LagHistory {
     /** A group falls behind if its first unread record is older than this, and its age grows. Consumers commit more often. */
     private static final long BEHIND_MS = 90_000;
 
-    /** The age must grow by at least one part in so many of the time that passes: less is chance. */
+    /** The age must grow by at least one part in this many of the elapsed time. Less is noise. */
     private static final long GROWTH = 20;
 
-    /** Over this time a pace is measured; less would only show the moments of commits. */
+    /** The window for measuring rates. A shorter one would only show the moments of commits. */
     private static final long PACE_MS = 25_000;
 
     private static final int MOST_POINTS = 150_000;
@@ -66,10 +66,12 @@ public final class LagHistory {
     }
 
     /**
-     * @param behindMs age of the first record that is not read; -1 if it is not known
-     * @param most the partition with most of the lag; null without lag
-     * @param offset of the group in that partition
-     * @param end of that partition
+     * One sample of a group.
+     *
+     * @param behindMs the age of the first unread record; -1 if unknown
+     * @param most the partition with the largest lag; null without lag
+     * @param offset the group's offset in that partition
+     * @param end the end of that partition
      */
     public record Point(
             long timeMs, long records, long behindMs, @Nullable TopicPartition most, long offset, long end) {
@@ -86,7 +88,7 @@ public final class LagHistory {
             return records == other.records && (records == 0 || behindMs == other.behindMs);
         }
 
-        /** With the name that another point has already, so that an hour of points has it in memory once. */
+        /** Reuses the partition object of another point, so that an hour of points keeps only one copy. */
         private Point sharing(@Nullable Point other) {
             return other == null || !Objects.equals(most, other.most)
                     ? this
@@ -97,7 +99,7 @@ public final class LagHistory {
     /** Records per second, in the partition with most of a group's lag. */
     public record Pace(double read, double written) {}
 
-    /** Whether it is time for the next sample. Who is told so takes it; nobody else is until then. */
+    /** Whether the next sample is due. The caller that gets true must take it; other callers get false until then. */
     synchronized boolean isDue() {
         long nowMs = clock.getAsLong();
         long sinceMs = nowMs - sampledMs;
@@ -113,7 +115,7 @@ public final class LagHistory {
         return Math.clamp(tookMs * (isWatched ? SHARE_WATCHED : SHARE_UNWATCHED), leastMs, LONGEST_PAUSE_MS);
     }
 
-    /** The sample for which it was time. */
+    /** Adds the sample that was due. */
     synchronized void add(Map<String, Point> sample) {
         long nowMs = clock.getAsLong();
         tookMs = nowMs - sampledMs;
@@ -129,7 +131,7 @@ public final class LagHistory {
         return points != null && point.isLike(points.getLast());
     }
 
-    /** Of a group to which nothing happens the first and the last of equal points are enough. */
+    /** Adds a point. Of a run of equal points, only the first and the last are kept. */
     private static void add(Deque<Point> points, Point point, int most) {
         Point last = points.pollLast();
         Point added = point.sharing(last);
@@ -145,7 +147,7 @@ public final class LagHistory {
         }
     }
 
-    /** Oldest first. */
+    /** Returns a group's points, oldest first. */
     synchronized List<Point> of(String group) {
         lookedMs = clock.getAsLong();
         Deque<Point> points = groups.get(group);
@@ -158,7 +160,7 @@ public final class LagHistory {
         return points == null ? null : points.peekLast();
     }
 
-    /** Whether a group does not keep up: it reads more slowly than others write, or not at all. */
+    /** Whether a group reads more slowly than producers write, or not at all. */
     synchronized boolean isFallingBehind(String group) {
         Point now = latest(group);
         Point before = now == null ? null : before(group, now);
@@ -168,7 +170,7 @@ public final class LagHistory {
                 && now.behindMs - before.behindMs > (now.timeMs - before.timeMs) / GROWTH;
     }
 
-    /** Null if it is not known: the group has no lag, or has had most of it elsewhere. */
+    /** Returns the read and write rates; null if the group has no lag, or its largest lag was in another partition. */
     synchronized @Nullable Pace pace(String group) {
         Point now = latest(group);
         Point before = now == null ? null : before(group, now);

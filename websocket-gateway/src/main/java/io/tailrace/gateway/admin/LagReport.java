@@ -5,15 +5,15 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 
-/** Adds to the description of a group whether it keeps up, and why not. */
+/** Adds to a group's description whether the group keeps up, and the reason if it does not. */
 record LagReport(LagHistory history) {
 
-    /** An abandoned group falls behind too, but nothing is wrong with it. */
+    /** Whether a group with members falls behind. An abandoned group's lag grows too, but is no problem. */
     boolean fallsBehind(String group, boolean hasMembers) {
         return hasMembers && history.isFallingBehind(group);
     }
 
-    /** With {@code mostLag}: the partition with most of the lag, and how fast the group reads there. Absent without lag. */
+    /** Adds {@code fallsBehind} and, if there is lag, {@code mostLag}: the partition with the largest lag and the group's read rate there. */
     void add(JsonObject json, String group, boolean hasMembers, List<GroupOffsets.Committed> positions) {
         json.put("fallsBehind", fallsBehind(group, hasMembers));
         GroupOffsets.Committed most = GroupLag.most(positions);
@@ -32,7 +32,7 @@ record LagReport(LagHistory history) {
         json.put("mostLag", place);
     }
 
-    /** Oldest first: time, records, and the age of the first unread one. */
+    /** Returns the lag history, oldest first: time, records, and the age of the first unread record. */
     JsonArray lately(String group) {
         JsonArray points = new JsonArray();
         history.of(group)

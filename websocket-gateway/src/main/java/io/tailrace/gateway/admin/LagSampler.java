@@ -14,7 +14,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out how far each group of the cluster is behind, for {@link LagHistory}. One event loop. */
+/** Measures the lag of every group in the cluster, for {@link LagHistory}. Belongs to one event loop. */
 public final class LagSampler {
 
     private static final Logger LOG = LoggerFactory.getLogger(LagSampler.class);
@@ -44,7 +44,7 @@ public final class LagSampler {
         this.history = history;
     }
 
-    /** To be called again and again: takes a sample if one is due. */
+    /** Takes a sample if one is due. Call it periodically. */
     public void tick() {
         if (history.isDue()) {
             sample(System.currentTimeMillis())
@@ -58,8 +58,7 @@ public final class LagSampler {
                 .compose(response -> {
                     List<String> shared = ids(response, SharePages::isShared);
                     List<String> others = ids(response, group -> !SharePages.isShared(group));
-                    // The sample of partitions is taken also without groups: it remembers the disks of nodes that go
-                    // away.
+                    // Partitions are sampled even without groups, to record the disks of nodes that may go offline.
                     return Future.all(offsets.committed(node, others), shares.positions(node, shared), stats.sample());
                 })
                 .compose(both -> {

@@ -31,7 +31,7 @@ record MemberSummary(String id, @Nullable String instance, String client, String
                         .toList());
     }
 
-    /** Only consumers' assignments can be read; those of other protocols (Connect) are the affair of their clients. */
+    /** Only the assignments of consumers can be parsed. Those of other protocols, such as Connect, are opaque. */
     static MemberSummary of(DescribeGroupsResponseData.DescribedGroupMember member, String protocolType) {
         return new MemberSummary(
                 member.memberId(),
@@ -49,7 +49,7 @@ record MemberSummary(String id, @Nullable String instance, String client, String
             return ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(assignment))
                     .partitions();
         } catch (SchemaException | SerializationException | java.nio.BufferUnderflowException unreadable) {
-            // Any client can call itself a consumer and send what it likes.
+            // Any client can claim to be a consumer and send invalid bytes.
             return List.of();
         }
     }

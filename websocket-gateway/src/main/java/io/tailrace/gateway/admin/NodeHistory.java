@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What this node remembers of nodes that are away now: since when, and which disks they had. One for all event loops; any thread. */
+/** Remembers since when each offline node has been away, and which disks it had. All event loops share it; it is thread-safe. */
 public final class NodeHistory {
 
     private final LongSupplier clock;
@@ -24,7 +24,7 @@ public final class NodeHistory {
         this.clock = clock;
     }
 
-    /** Follows the metadata from now on. */
+    /** Creates a history that follows the metadata. */
     public static NodeHistory of(MetadataView metadata) {
         NodeHistory history = new NodeHistory(System::currentTimeMillis);
         metadata.onChange(history::apply);
@@ -47,7 +47,7 @@ public final class NodeHistory {
         }
     }
 
-    /** Empty if the node is not away, or was so before this node started. */
+    /** Returns when a node went offline; empty if it is online, or was offline before this node started. */
     synchronized OptionalLong awaySince(int node) {
         Long since = awaySinceMs.get(node);
         return since == null ? OptionalLong.empty() : OptionalLong.of(since);
@@ -57,7 +57,7 @@ public final class NodeHistory {
         disks.putAll(nodes);
     }
 
-    /** As it was when it could last be asked. */
+    /** Returns the disks that a node last reported. */
     synchronized PartitionStats.@Nullable Node last(int node) {
         return disks.get(node);
     }

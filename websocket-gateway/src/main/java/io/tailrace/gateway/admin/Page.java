@@ -6,7 +6,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.function.Function;
 
-/** A part of a long list: what a console shows at a time. */
+/** One page of a long list. */
 record Page(int index, int size) {
 
     private static final int USUAL = 50;

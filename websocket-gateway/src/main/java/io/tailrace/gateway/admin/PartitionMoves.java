@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.Re
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.jspecify.annotations.Nullable;
 
-/** Moves partitions of a topic to other nodes, and calls moves off. */
+/** The admin routes that move a topic's partitions to other nodes and cancel moves. */
 final class PartitionMoves {
 
     private static final int TIMEOUT_MS = 30_000;
@@ -24,7 +24,7 @@ final class PartitionMoves {
         this.apis = apis;
     }
 
-    /** Each partition under {@code replicas} goes to the nodes named there; null calls its move off. */
+    /** Moves each partition under {@code replicas} to the listed nodes; null cancels its move. */
     Future<JsonObject> alter(AdminCall ask) {
         ReassignableTopic topic = new ReassignableTopic().setName(ask.name());
         for (Map.Entry<String, Object> move : ask.required("replicas", JsonObject.class)) {

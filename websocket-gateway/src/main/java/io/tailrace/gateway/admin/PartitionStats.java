@@ -17,8 +17,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sizes and ends of all partitions, and the disks of all nodes. One sample serves everybody who asks within a second: a console that is open in
- * ten windows asks the shards no more often than one.
+ * The sizes and end offsets of all partitions, and the disks of all nodes. A sample is cached for a second, so ten console windows cause no
+ * more shard requests than one.
  */
 final class PartitionStats {
 
@@ -37,10 +37,12 @@ final class PartitionStats {
     }
 
     /**
-     * @param partitions as their leaders have them; as another replica does where there is no leader
-     * @param stored bytes of each partition, all its replicas together
-     * @param nodes those that could be asked
-     * @param copied of partitions that are being moved: the end of the log of each node that has one
+     * One sample of the cluster.
+     *
+     * @param partitions as their leaders report them, or another replica if there is no leader
+     * @param stored the bytes of each partition, over all replicas
+     * @param nodes the reachable nodes
+     * @param copied for moving partitions, the log end offset on each node that has a log
      */
     record Sample(
             ClusterImage image,
@@ -54,12 +56,12 @@ final class PartitionStats {
             return partitions.get(partition);
         }
 
-        /** Of the logs of all replicas on nodes that could be asked. */
+        /** Returns the bytes of all replicas on reachable nodes. */
         long bytes(PartitionKey partition) {
             return stored.getOrDefault(partition, 0L);
         }
 
-        /** The high watermark; -1 if it is not known. A partition that nobody has written to has no log, and ends at 0. */
+        /** Returns the high watermark, or -1 if it is unknown. A partition that was never written has no log, and ends at 0. */
         long end(TopicPartition partition) {
             DescribePartitions.Partition found = byName.get(partition);
             if (found != null) {
@@ -73,17 +75,17 @@ final class PartitionStats {
                     .orElse(-1L);
         }
 
-        /** Of the logs of all nodes. */
+        /** Returns the bytes of all logs on all nodes. */
         long bytes() {
             return nodes.values().stream().mapToLong(Node::bytes).sum();
         }
     }
 
     /**
-     * What a node holds.
+     * The storage of one node.
      *
      * @param directories by path
-     * @param bytesByPath of the logs in each directory
+     * @param bytesByPath the size of the logs in each directory
      */
     record Node(Map<String, DescribePartitions.Directory> directories, Map<String, Long> bytesByPath) {
 
@@ -95,7 +97,7 @@ final class PartitionStats {
     Future<Sample> sample() {
         long nowMs = System.currentTimeMillis();
         Future<Sample> known = newest;
-        // A clock that was set back must not make a sample young for ever.
+        // A clock that was set back must not keep a sample fresh for ever.
         boolean fresh = known != null && nowMs >= takenMs && nowMs - takenMs < FRESH_MS && !known.failed();
         if (known != null && fresh) {
             return known;
@@ -107,7 +109,7 @@ final class PartitionStats {
         return asked;
     }
 
-    /** What is true now, for who must not miss what was just written: at the price of a question to each shard. */
+    /** Takes a fresh sample, for callers that must see the latest writes. It costs one request to each shard. */
     Future<Sample> now() {
         newest = null;
         return sample();

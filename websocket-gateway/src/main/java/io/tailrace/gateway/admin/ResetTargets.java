@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
-/** Where a group is to be moved to, partition by partition. Never outside of what the log has. */
+/** Computes the target of an offset reset for each partition, always within the log's range. */
 final class ResetTargets {
 
     private static final int CONSUMER = -1;
@@ -26,7 +26,7 @@ final class ResetTargets {
         this.apis = apis;
     }
 
-    /** What a request wants. */
+    /** The target that a request names. */
     sealed interface Target {
 
         record Earliest() implements Target {}
@@ -35,10 +35,10 @@ final class ResetTargets {
 
         record Offset(long offset) implements Target {}
 
-        /** The first record that is not older; the end if there is none. */
+        /** The first record at or after this time; the end if there is none. */
         record Timestamp(long timestampMs) implements Target {}
 
-        /** So many records on, or back if it is negative. */
+        /** Moves forward by this many records, or back if it is negative. */
         record Shift(long records) implements Target {}
 
         static Target of(AdminCall ask) {
@@ -71,7 +71,7 @@ final class ResetTargets {
         }
     }
 
-    /** @param current where the group is; negative where it has committed nothing */
+    /** @param current the committed offsets; negative for partitions without one */
     Future<Map<TopicPartition, Long>> find(Visitor visitor, Target target, Map<TopicPartition, Long> current) {
         List<TopicPartition> partitions = new ArrayList<>(current.keySet());
         Future<Map<TopicPartition, Long>> earliest =

@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 
-/** What topics keep: as it holds, whether it was set on the topic or is the default of the node. */
+/** The effective retention of topics, from the topic's own setting or the node's default. */
 final class Retention {
 
     private static final Map<String, String> FIELDS = Map.of(
@@ -27,7 +27,7 @@ final class Retention {
         this.apis = apis;
     }
 
-    /** Adds it to topics, each of which has its name and the user's permissions. Without permission nothing is asked, so that the audit gets no refusal. */
+    /** Adds the retention to topics, which contain their name and the user's permissions. It skips forbidden topics, to avoid audit events. */
     Future<Void> tell(Visitor visitor, List<JsonObject> topics) {
         Map<String, JsonObject> byName = new HashMap<>();
         topics.stream()

@@ -20,10 +20,10 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 
-/** Users that log in by SCRAM. The broker keeps salted passwords alone; the salting takes a worker milliseconds. */
+/** The admin routes for SCRAM users. The broker stores only salted passwords; salting takes milliseconds, so it runs on a worker. */
 final class ScramUsers {
 
-    /** As Kafka's own tool has it. */
+    /** The same as in Kafka's tool. */
     private static final int ITERATIONS = 4096;
 
     private static final int SALT_BYTES = 20;
@@ -67,7 +67,7 @@ final class ScramUsers {
         return new JsonObject().put("user", user.user()).put("mechanisms", mechanisms);
     }
 
-    /** Adds a user, or gives one another password. */
+    /** Adds a user, or changes a user's password. */
     Future<JsonObject> set(AdminCall ask) {
         String user = ask.required("user", String.class);
         String password = ask.required("password", String.class);
@@ -100,7 +100,7 @@ final class ScramUsers {
                 .setSaltedPassword(formatter.hi(ScramFormatter.normalize(password), salt, ITERATIONS));
     }
 
-    /** With all of the user's mechanisms. */
+    /** Deletes a user's credentials for all mechanisms. */
     Future<JsonObject> delete(AdminCall ask) {
         return described(ask, ask.name()).compose(found -> {
             AdminException.check(found.get(0).errorCode(), found.get(0).errorMessage());

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Sizes and times as people write them, in the forms that the commands take too: {@code retention.ms=7d}, {@code segment.bytes=512MB}. */
+/** Parses sizes and times with units, in the forms that the commands accept too: {@code retention.ms=7d}, {@code segment.bytes=512MB}. */
 final class SettingAmount {
 
     private static final Pattern NUMBER = Pattern.compile("-?\\d+");
@@ -18,7 +18,7 @@ final class SettingAmount {
 
     private SettingAmount() {}
 
-    /** The value of a setting as brokers take it: in ms or bytes where the name ends so. */
+    /** Converts a value to milliseconds or bytes, if the setting's name ends with that unit. */
     static String plain(String name, String value) {
         String text = value.strip().toLowerCase(Locale.ROOT);
         boolean isTime = name.endsWith(".ms");

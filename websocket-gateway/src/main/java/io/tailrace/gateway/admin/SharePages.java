@@ -31,7 +31,7 @@ import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Share groups: who is in them, what they have yet to be done with, and who has which records now. */
+/** The admin routes that describe share groups: their members, their lag, and the records that each member holds. */
 final class SharePages {
 
     /** Kafka's name for the type of these groups, in lower case. */
@@ -60,7 +60,7 @@ final class SharePages {
      */
     record Row(int members, int topics, long lag, List<GroupOffsets.Committed> positions) {}
 
-    /** Of each group that can be looked at. */
+    /** Returns a row for each group that can be described. */
     Future<Map<String, Row>> rows(AdminCall ask, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
@@ -89,7 +89,7 @@ final class SharePages {
                 .map(ShareGroupDescribeResponseData::groups);
     }
 
-    /** Where groups are in each partition that they have begun to read: before it they are done with all records. */
+    /** Returns each group's start offset in the partitions that it has begun to read. All earlier records are finished. */
     Future<Map<String, List<GroupOffsets.Committed>>> positions(Visitor visitor, List<String> ids) {
         if (ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
@@ -136,7 +136,7 @@ final class SharePages {
                 .sum();
     }
 
-    /** As {@link GroupPages#describe}, with what is locked and where the dead letters go. */
+    /** Like {@link GroupPages#describe}, with the locked records and the dead letter topic. */
     Future<JsonObject> describe(AdminCall ask) {
         String id = ask.name();
         Future<List<DescribedGroup>> groups = describe(ask, List.of(id));
@@ -216,7 +216,7 @@ final class SharePages {
                 .map(groups -> groups.stream().allMatch(group -> group.errorCode() == Errors.NONE.code()));
     }
 
-    /** Has a group without members go on from other offsets. */
+    /** Resets the offsets of a group without members. */
     Future<?> move(AdminCall ask, Map<TopicPartition, Long> offsets) {
         Map<String, AlterShareGroupOffsetsRequestTopic> byTopic = new LinkedHashMap<>();
         offsets.forEach((partition, offset) -> byTopic.computeIfAbsent(
@@ -240,7 +240,7 @@ final class SharePages {
                 });
     }
 
-    /** Has a group without members forget where it is in a topic. */
+    /** Deletes the offsets of a group without members in one topic. */
     Future<JsonObject> deleteOffsets(AdminCall ask, String topic) {
         DeleteShareGroupOffsetsRequestData request = new DeleteShareGroupOffsetsRequestData()
                 .setGroupId(ask.name())

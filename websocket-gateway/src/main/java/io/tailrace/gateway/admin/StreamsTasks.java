@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.Subtopol
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TaskIds;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopicInfo;
 
-/** A group of Kafka Streams: what its application does, and which partitions the tasks of a member read. */
+/** Describes a streams group: its topology, and the partitions that each member's tasks read. */
 final class StreamsTasks {
 
     private final DescribedGroup group;
@@ -28,7 +28,7 @@ final class StreamsTasks {
         subtopologies(group).forEach(part -> reads.put(part.subtopologyId(), reads(part)));
     }
 
-    /** Each part of the application: the topics that it reads and writes, and those that keep its state. */
+    /** Describes each subtopology: its source, sink and state topics. */
     static JsonArray topology(DescribedGroup group) {
         JsonArray parts = new JsonArray();
         subtopologies(group)

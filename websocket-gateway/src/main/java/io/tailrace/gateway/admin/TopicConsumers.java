@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 
-/** The groups that read a topic: those that have committed a place in it, and those whose members have partitions of it. */
+/** The groups that read a topic: those with a committed offset in it, and those with assigned partitions of it. */
 final class TopicConsumers {
 
     private final KafkaApis apis;

@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 
-/** Changes of topics. */
+/** The admin routes that change topics. */
 final class TopicOperations {
 
     private static final int TIMEOUT_MS = 30_000;
@@ -97,7 +97,7 @@ final class TopicOperations {
                 });
     }
 
-    /** Deletes all records that are there, or those before an offset of one partition. */
+    /** Deletes all records of a topic, or those before an offset in one partition. */
     Future<JsonObject> deleteRecords(AdminCall ask) {
         TopicImage topic = topics.find(ask, AclOperation.DELETE);
         Number partition = ask.field("partition", Number.class);

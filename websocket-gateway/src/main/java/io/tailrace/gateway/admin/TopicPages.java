@@ -20,7 +20,7 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Topics and their partitions, as they are. */
+/** The admin routes that describe topics and their partitions. */
 final class TopicPages {
 
     private final MetadataView metadata;
@@ -161,13 +161,13 @@ final class TopicPages {
                     .put("bytes", sample.bytes(found.key()))
                     .put("directory", found.directory());
         } else if (sample.nodes().containsKey(partition.leader())) {
-            // Nothing was ever written to it: its log is made by the first record.
+            // The partition is empty: the first record creates its log.
             json.put("start", 0).put("end", 0).put("bytes", 0);
         }
         return json;
     }
 
-    /** None if the topic was deleted. */
+    /** Returns a topic's partitions; none if it was deleted. */
     List<TopicPartition> partitionsOf(String topic) {
         return metadata.image().topic(topic).stream()
                 .flatMap(found -> found.partitions().stream())
@@ -175,7 +175,7 @@ final class TopicPages {
                 .toList();
     }
 
-    /** The topic that a request is about. */
+    /** Returns the topic that a request names, after checking the permission. */
     TopicImage find(AdminCall ask, AclOperation operation) {
         if (!ask.visitor().may(operation, ask.name())) {
             throw new AdminException(Errors.TOPIC_AUTHORIZATION_FAILED, "not allowed on " + ask.name());

@@ -7,10 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * What went through this node lately, for the console's charts: one point each {@link #INTERVAL_MS}, half an hour of them. Safe from any
- * thread.
- */
+/** The node's recent traffic, for the console's charts: one point per {@link #INTERVAL_MS}, for half an hour. Thread-safe. */
 public final class Traffic {
 
     public static final long INTERVAL_MS = 2_000;
@@ -22,10 +19,10 @@ public final class Traffic {
     private Totals last;
     private long lastMs;
 
-    /** Counted since the start, but for the connections, which are open now. Bytes are those of Kafka clients. */
+    /** Totals since the start, and the number of open connections. Bytes are those of Kafka clients. */
     public record Totals(long bytesIn, long bytesOut, long requests, long connections) {}
 
-    /** By second. */
+    /** Rates per second, and the number of open connections. */
     public record Point(long timeMs, double bytesIn, double bytesOut, double requests, long connections) {}
 
     public Traffic(Supplier<Totals> totals) {
@@ -34,7 +31,7 @@ public final class Traffic {
         this.lastMs = System.currentTimeMillis();
     }
 
-    /** To be called each {@link #INTERVAL_MS}. */
+    /** Adds a point. Call it every {@link #INTERVAL_MS}. */
     public synchronized void tick() {
         long nowMs = System.currentTimeMillis();
         Totals now = totals.get();

@@ -13,7 +13,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The operations that a user may do, so that a page offers no others. Looking them up is no attempt: the audit gets no refusal. */
+/** The operations that a user may perform, so that a page offers no others. The look-up writes no denials to the audit log. */
 final class UserPermissions {
 
     /** In the order of Kafka's documentation. */
@@ -41,7 +41,7 @@ final class UserPermissions {
 
     private UserPermissions() {}
 
-    /** As Kafka's clients get them with the description of a topic, a group or the cluster. */
+    /** Returns the authorized operations, as Kafka's clients get them for a topic, a group or the cluster. */
     static JsonArray on(ResourceType type, String name, Visitor visitor) {
         JsonArray allowed = new JsonArray();
         OPERATIONS.getOrDefault(type, List.of()).stream()
@@ -55,7 +55,7 @@ final class UserPermissions {
         return visitor.access().allows(visitor.principal(), visitor.host(), operation, type, name);
     }
 
-    /** The user who asks, and the permissions that belong to no topic or group. */
+    /** Returns the calling user and the permissions that belong to no topic or group. */
     static Future<JsonObject> visitor(AdminCall ask) {
         Visitor visitor = ask.visitor();
         JsonArray onCluster = on(ResourceType.CLUSTER, Resource.CLUSTER_NAME, visitor);

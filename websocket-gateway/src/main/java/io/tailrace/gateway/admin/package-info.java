@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Administration for the console and for scripts, as JSON values. Start reading at {@link io.tailrace.gateway.admin.AdminRoutes}, the table of
- * what there is; {@code openapi.json} in src/main/web describes the same table, and a test compares the two.
+ * The JSON admin API for the console and for scripts. Start reading at {@link io.tailrace.gateway.admin.AdminRoutes}, the table of routes.
+ * {@code openapi.json} in src/main/web describes the same table, and a test compares the two.
  *
- * <p>What changes something, or belongs to groups, is asked of Kafka's own APIs over the event bus ({@link
- * io.tailrace.gateway.admin.KafkaApis}), which check and authorise it as for any client. What only tells what exists comes from the cluster
- * image and from the log shards, so that ten thousand topics cost no request each. Objects belong to one event loop.
+ * <p>Changes and group requests go to Kafka's APIs over the event bus ({@link io.tailrace.gateway.admin.KafkaApis}), which validate and
+ * authorise them as for any client. Other reads use the cluster image and the log shards, so ten thousand topics need no request each. Objects
+ * belong to one event loop.
  */
 @NullMarked
 package io.tailrace.gateway.admin;

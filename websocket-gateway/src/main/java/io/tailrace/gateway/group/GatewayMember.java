@@ -14,21 +14,21 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Does what a {@link MemberMachine} decides. */
+/** Runs a {@link MemberMachine} and performs its effects. */
 public final class GatewayMember {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatewayMember.class);
 
-    /** How long a client has to give partitions back. Well below the time that the coordinator waits. */
+    /** How long a client has to release partitions. It is well below the coordinator's rebalance timeout. */
     public static final long RELEASE_MS = 5_000;
 
-    /** What the coordinator is told; the time of a pause of the page, or of a node, beside {@link #RELEASE_MS}. */
+    /** The rebalance timeout sent to the coordinator: {@link #RELEASE_MS} plus time for a pause of the page or a node. */
     public static final int REBALANCE_TIMEOUT_MS = 45_000;
 
     private static final long RETRY_MS = 100;
     private static final long LONGEST_RETRY_MS = 5_000;
 
-    /** How often a commit or a look at commits is tried while the group is moving. */
+    /** Attempts for an offset commit or fetch while the coordinator moves. */
     private static final int ATTEMPTS = 20;
 
     private final Vertx vertx;
@@ -40,19 +40,23 @@ public final class GatewayMember {
     private boolean closed;
     private long beatTimer = -1;
 
-    /** What becomes of the membership. */
+    /** Receives changes of the membership. */
     public interface Listener {
 
-        /** It is a member now. Comes once, before anything else. */
+        /** The member has joined. It is called once, before anything else. */
         void opened();
 
-        /** Read these, from where the group is; where it is nowhere, from where the subscriber said. */
+        /** Read these partitions from their committed offsets, or from the subscriber's start if they have none. */
         void read(Set<Integer> partitions, Map<Integer, Position> committed);
 
-        /** Read these no longer. @param withinMs the client shall release them; 0 if they are lost already */
+        /**
+         * Stop reading these partitions.
+         *
+         * @param withinMs the time in which the client must release them; 0 if they are already lost
+         */
         void revoke(Set<Integer> partitions, long withinMs);
 
-        /** It is no member and will not become one. */
+        /** The membership has failed permanently. */
         void failed(Errors error);
     }
 
@@ -66,7 +70,7 @@ public final class GatewayMember {
         on(new MemberEvent.Started());
     }
 
-    /** The client is done with these. */
+    /** The client has released these partitions. */
     public void release(Set<Integer> partitions) {
         on(new MemberEvent.Released(partitions));
     }
@@ -77,7 +81,7 @@ public final class GatewayMember {
         on(new MemberEvent.Closed());
     }
 
-    /** Whether the partition is this member's to commit for. */
+    /** Whether this member may commit for the partition. */
     public boolean owns(int partition) {
         return machine.owns(partition);
     }
@@ -129,7 +133,7 @@ public final class GatewayMember {
     private void read(Set<Integer> partitions) {
         patiently(() -> coordinator.committed(machine.epoch(), partitions), ATTEMPTS)
                 .onSuccess(committed -> {
-                    // What was taken away meanwhile is somebody else's.
+                    // Partitions that were revoked in the meantime belong to other members.
                     Set<Integer> still = new java.util.TreeSet<>(partitions);
                     still.removeIf(partition -> !machine.reads(partition));
                     if (!closed && !still.isEmpty()) {
@@ -145,7 +149,7 @@ public final class GatewayMember {
                 });
     }
 
-    /** A member that has not heard its newest epoch yet, or whose coordinator is moving, is refused for a moment. */
+    /** Retries a request. The coordinator rejects it briefly while it moves, or until the member has received its newest epoch. */
     private <T> Future<T> patiently(java.util.function.Supplier<Future<T>> ask, int attempts) {
         return ask.get().recover(failure -> {
             Errors error = Errors.forException(failure);

@@ -29,7 +29,7 @@ public final class GroupCoordinator {
     private static final int FIND_VERSION = 4;
     private static final int HEARTBEAT_VERSION = 1;
 
-    /** The last ones that speak of topics by name. */
+    /** The last API version that identifies topics by name. */
     private static final int OFFSETS_VERSION = 9;
 
     private static final int LEAVING = -1;
@@ -39,10 +39,10 @@ public final class GroupCoordinator {
     private final Membership membership;
 
     /**
-     * Who is a member of what.
+     * The identity of a group member.
      *
-     * @param memberId chosen by the member (KIP-848), unique
-     * @param rebalanceTimeoutMs how long the coordinator waits for partitions to be given back
+     * @param memberId a unique id that the member chooses (KIP-848)
+     * @param rebalanceTimeoutMs how long the coordinator waits for revoked partitions to be released
      */
     public record Membership(String group, String memberId, String topic, Uuid topicId, int rebalanceTimeoutMs) {}
 
@@ -106,7 +106,7 @@ public final class GroupCoordinator {
         return new MemberEvent.Beaten(response.memberEpoch(), response.heartbeatIntervalMs(), assigned);
     }
 
-    /** The coordinator may have heard or not; if not, it will find out by itself. Never fails. */
+    /** Leaves the group. If the request is lost, the session timeout removes the member. Never fails. */
     Future<Void> leave() {
         ConsumerGroupHeartbeatRequestData request = new ConsumerGroupHeartbeatRequestData()
                 .setGroupId(membership.group())
@@ -117,7 +117,7 @@ public final class GroupCoordinator {
                 .otherwiseEmpty();
     }
 
-    /** Where the group is; nothing for partitions for which nobody committed. Fails with the coordinator's error. */
+    /** Returns the group's committed positions, omitting partitions without one. Fails with the coordinator's error. */
     Future<Map<Integer, Position>> committed(int epoch, Set<Integer> partitions) {
         OffsetFetchRequestData request = new OffsetFetchRequestData()
                 .setRequireStable(true)
@@ -148,7 +148,7 @@ public final class GroupCoordinator {
         return positions;
     }
 
-    /** Durable when it completes. Fails with the coordinator's error: nothing, or not all of it, was committed. */
+    /** Completes when the offsets are durable. Fails with the coordinator's error if any of them was not committed. */
     Future<Void> commit(int epoch, Map<Integer, Position> offsets) {
         List<OffsetCommitRequestData.OffsetCommitRequestPartition> partitions = new ArrayList<>();
         offsets.forEach(

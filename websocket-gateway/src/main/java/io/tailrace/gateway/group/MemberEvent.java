@@ -5,16 +5,20 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link MemberMachine} is told. Partitions are of the one topic that was subscribed to. */
+/** The events of a {@link MemberMachine}. All partitions belong to the one subscribed topic. */
 public sealed interface MemberEvent {
 
-    /** Somebody subscribed. */
+    /** The client has subscribed. */
     record Started() implements MemberEvent {}
 
-    /** The coordinator is there. */
+    /** The coordinator was found. */
     record Found() implements MemberEvent {}
 
-    /** A heartbeat was answered. @param assigned all that the member shall have; null if that has not changed */
+    /**
+     * The response to a heartbeat.
+     *
+     * @param assigned the member's whole assignment; null if it has not changed
+     */
     record Beaten(int epoch, long intervalMs, @Nullable Set<Integer> assigned) implements MemberEvent {}
 
     /** The coordinator was not found, or refused a heartbeat. */
@@ -26,12 +30,12 @@ public sealed interface MemberEvent {
     /** The time asked for by {@link MemberEffect.FindLater} is over. */
     record FindDue() implements MemberEvent {}
 
-    /** The client is done with partitions that it was told to give back. */
+    /** The client has released revoked partitions. */
     record Released(Set<Integer> partitions) implements MemberEvent {}
 
-    /** The client has had its time to give them back. */
+    /** The time for releasing these partitions has expired. */
     record ReleaseDue(Set<Integer> partitions) implements MemberEvent {}
 
-    /** The client left, or its connection did. */
+    /** The client has unsubscribed or disconnected. */
     record Closed() implements MemberEvent {}
 }

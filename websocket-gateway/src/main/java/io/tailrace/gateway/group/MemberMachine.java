@@ -44,14 +44,14 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
     private boolean beatAgain;
     private boolean opened;
 
-    /** What others may not have because of us; {@code revoking} is a part of it. */
+    /** The partitions that this member holds, including those in {@code revoking}. */
     private final Set<Integer> owned = new TreeSet<>();
 
     private final Set<Integer> revoking = new TreeSet<>();
     private Set<Integer> target = Set.of();
     private List<MemberEffect> effects = new ArrayList<>(2);
 
-    /** For commits: what the coordinator last said. */
+    /** Returns the member epoch that the coordinator last sent, for commits. */
     public int epoch() {
         return epoch;
     }
@@ -134,7 +134,7 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
         }
     }
 
-    /** True if the coordinator is to be told at once what the member has now. */
+    /** Returns true if the member must report its partitions to the coordinator at once. */
     private boolean reconcile() {
         Set<Integer> leaving = new TreeSet<>(owned);
         leaving.removeAll(target);
@@ -179,7 +179,7 @@ public final class MemberMachine implements Machine<MemberEvent, MemberEffect> {
                 beat(true);
             }
             default -> {
-                // BusException and the like come as UNKNOWN_SERVER_ERROR: the node's own trouble, which may pass.
+                // Local failures such as BusException arrive as UNKNOWN_SERVER_ERROR, and may be temporary.
                 if (error.exception() instanceof RetriableException || error == Errors.UNKNOWN_SERVER_ERROR) {
                     phase = Phase.FINDING;
                     effects.add(new MemberEffect.FindLater(++failures));

@@ -14,10 +14,10 @@ import io.vertx.ext.web.handler.TimeoutHandler;
 import java.util.HashMap;
 import java.util.Map;
 
-/** {@code /v1/admin/...}: carries {@link AdminRoutes} over HTTP, bodies in, answers and refusals out. */
+/** Serves {@link AdminRoutes} at {@code /v1/admin/...}: parses request bodies, and writes responses and errors. */
 record AdminResource(Shared shared, AdminRoutes routes) {
 
-    /** A topic with a thousand settings has less. */
+    /** Enough for a topic with a thousand settings. */
     private static final int MOST_BODY_BYTES = 256 * 1024;
 
     void mount(Router router) {
@@ -44,7 +44,7 @@ record AdminResource(Shared shared, AdminRoutes routes) {
         }
     }
 
-    /** What is only read may be long, and waits for memory; a change does not. */
+    /** Handles a read. Its response may be large, so it waits for memory, unlike a change. */
     private void read(RoutingContext ctx, AdminRoute route) {
         LargeAnswer.send(ctx, LargeAnswer.heapBytes(shared.topics().metadata().image()), LargeAnswer.JSON, () -> answer(
                         ctx, route, new JsonObject())

@@ -9,12 +9,12 @@ import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 
-/** Short answers to requests. */
+/** Writes short HTTP responses. */
 final class Answers {
 
     private Answers() {}
 
-    /** A route that is read: by GET, and by HEAD, whose answer has no body (RFC 9110, section 9.1). */
+    /** A read-only route. It accepts GET, and HEAD, which gets a response without a body (RFC 9110, section 9.1). */
     static Route get(Router router, String path) {
         return router.route(path).method(HttpMethod.GET).method(HttpMethod.HEAD);
     }
@@ -35,7 +35,7 @@ final class Answers {
         return new JsonObject().put("code", code).put("retriable", retriable).put("text", text);
     }
 
-    /** For who may not. */
+    /** Responds with NOT_AUTHORIZED. */
     static void refuse(RoutingContext ctx, String text) {
         error(ctx.response(), ErrorCode.NOT_AUTHORIZED, text);
     }
@@ -46,7 +46,7 @@ final class Answers {
 
     private static void send(HttpServerResponse response, String body) {
         if (!response.headWritten() && !response.closed()) {
-            // Who went away in the meantime hears nothing.
+            // The write fails if the client has disconnected, which needs no handling.
             response.putHeader("cache-control", "no-store").end(body).onFailure(lost -> {});
         }
     }

@@ -23,15 +23,15 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of src/main/web, in memory: the console, and the client of the protocol. Compressed once, at the start.
+ * Serves the files of src/main/web from memory: the console and the browser client. They are compressed once, at the start.
  *
- * <p>The page names its scripts and styles below {@code /console/VERSION/}, where the version is a hash of all files. Browsers keep those for good, and ask each
- * time only for the page, so that a new version of the broker is never looked at through an old console. Under their plain addresses browsers ask for the
- * files each time too.
+ * <p>The page loads its scripts and styles from {@code /console/VERSION/}, where the version is a hash of all files. Browsers cache those
+ * permanently and revalidate only the page, so a new broker never gets an old console. Files at their plain addresses are revalidated each
+ * time.
  */
 public final class Assets {
 
-    /** Nothing from elsewhere, nothing inline, nobody's frame. */
+    /** The content security policy: no other origins, no inline code, no framing. */
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
                     + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -94,7 +94,7 @@ public final class Assets {
 
     private static final String ASK_AGAIN = "no-cache";
 
-    /** The browser's client and what belongs to it. */
+    /** The files of the browser client. */
     private static final List<String> CLIENT = List.of(
             "client.js",
             "client.d.ts",
@@ -116,7 +116,7 @@ public final class Assets {
         this.version = version;
     }
 
-    /** Reads them; blocks. */
+    /** Loads the files; blocks. */
     public static Assets load() throws IOException {
         Map<String, Asset> assets = new TreeMap<>();
         for (String name : CLIENT) {
@@ -136,7 +136,7 @@ public final class Assets {
         return new Assets(Map.copyOf(assets), version);
     }
 
-    /** Where they are served. */
+    /** Returns the paths at which the files are served. */
     Set<String> paths() {
         return byPath.keySet();
     }
@@ -186,7 +186,7 @@ public final class Assets {
         };
     }
 
-    /** The client of the protocol, for pages of any origin: whether they may connect is decided when they do. */
+    /** Serves the browser client to pages of any origin. The origin is checked when a page connects. */
     void mountForPages(Router router) {
         for (String name : CLIENT) {
             Answers.get(router, "/" + name).handler(ctx -> {
@@ -196,7 +196,7 @@ public final class Assets {
         }
     }
 
-    /** All others. */
+    /** Serves all other files. */
     void mount(Router router) {
         mountVersions(router);
         byPath.forEach((path, asset) -> {
@@ -206,7 +206,7 @@ public final class Assets {
         });
     }
 
-    /** Another node may have sent the page, with another version: its browser gets the files of this one, and asks again next time. */
+    /** Serves versioned paths. If another node sent a page with another version, the browser gets this node's files and must revalidate them. */
     private void mountVersions(Router router) {
         Answers.get(router, "/console/:version/*").handler(ctx -> {
             String path = ctx.normalizedPath().replaceFirst("^/console/[^/]+", "");
@@ -231,9 +231,9 @@ public final class Assets {
                 .putHeader("etag", asset.tag)
                 .putHeader("content-security-policy", POLICY)
                 .putHeader("referrer-policy", "no-referrer");
-        // Beside what the routes before have named: caches keep the answers to two pages apart.
+        // Adds to the Vary header of earlier routes, with which caches separate the responses for different origins.
         response.headers().add("vary", "accept-encoding");
-        // Who went away in the meantime gets nothing.
+        // A write fails if the client has disconnected, which needs no handling.
         if (asset.tag.equals(request.getHeader("if-none-match"))) {
             response.setStatusCode(304).end().onFailure(lost -> {});
         } else if (takesGzip(request.getHeader("accept-encoding"))) {

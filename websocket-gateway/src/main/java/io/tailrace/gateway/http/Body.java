@@ -17,7 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** JSON in the body of a request. */
+/** Reads JSON from a request body. */
 final class Body {
 
     private static final String JSON = "application/json";
@@ -26,7 +26,7 @@ final class Body {
 
     private Body() {}
 
-    /** Has the requests of that method and path read, if they are JSON; pages of other origins can send other types without asking first. */
+    /** Reads the bodies of a route, and requires JSON: pages of other origins can send other types without a preflight request. */
     static void mount(Router router, HttpMethod method, String path, int mostBytes) {
         router.route(method, path).handler(ctx -> {
             String type = ctx.request().getHeader("content-type");

@@ -17,26 +17,26 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends what the WebSockets of one event loop said in a turn: of each in one piece, out of one buffer that all share, straight to the socket. Only
- * what a socket does not take at once is kept for it, in its channel.
+ * Sends the output of one event loop's WebSockets at the end of a turn. Each socket gets one direct write from a shared buffer. Only the bytes
+ * that a socket does not accept at once are kept, in its channel.
  */
 final class Departures implements Runnable {
 
-    /** What one piece may have. */
+    /** The size of the shared buffer, and so of one write. */
     static final int ROOM = 64 * 1024;
 
-    /** About a millisecond of sending; then others have their turn. */
+    /** Sockets per task: about a millisecond of sending, after which other tasks run. */
     private static final int AT_ONCE = 128;
 
     private final Executor later;
 
     /**
-     * By ticket, modulo its length, which is a power of two. What waits is found from here and not from its socket: thousands of old objects that
-     * lead to new ones would be most of the work of a garbage collection.
+     * A ring indexed by ticket; its length is a power of two. Sockets do not refer to their pending output, as thousands of references from
+     * old objects to young ones would dominate garbage collection.
      */
     private @Nullable Departure[] waiting = new Departure[AT_ONCE];
 
-    /** The ticket that departs next, and the one that is given out next. */
+    /** The next ticket to send, and the next ticket to issue. */
     private int first;
 
     private int end;
@@ -44,12 +44,12 @@ final class Departures implements Runnable {
     private final ByteBuf room = Unpooled.wrappedBuffer(memory);
     private boolean due;
 
-    /** @param later runs a task on the event loop, behind others */
+    /** @param later runs a task on the event loop, after the queued ones */
     Departures(Executor later) {
         this.later = later;
     }
 
-    /** Runs it when this turn is over. @return a ticket, for {@link #at} until then */
+    /** Schedules a departure for the end of this turn. Returns a ticket that is valid for {@link #at} until then. */
     int add(Departure departure) {
         if (end - first == waiting.length) {
             grow();
@@ -89,12 +89,15 @@ final class Departures implements Runnable {
         later.execute(this);
     }
 
-    /** To be filled, and sent before anybody else gets it. */
+    /** Returns the shared buffer. The caller must fill and send it before the next call. */
     ByteBuf room() {
         return room.clear();
     }
 
-    /** Where bytes can go to a socket as they are; null if they must pass the handlers of its channel, as when it encrypts. To be asked once: handlers are many. */
+    /**
+     * Returns the descriptor for direct writes, or null if bytes must pass the channel's handlers, as with TLS. Call it once per socket, as it
+     * searches the pipeline.
+     */
     static @Nullable FileDescriptor directTo(ChannelHandlerContext socket) {
         return socket.channel() instanceof UnixChannel plain
                         && socket.pipeline().get(SslHandler.class) == null
@@ -102,7 +105,11 @@ final class Departures implements Runnable {
                 : null;
     }
 
-    /** Sends what is in the room. A socket that fails closes. @param direct of {@link #directTo} */
+    /**
+     * Sends the contents of the shared buffer. A socket that fails is closed.
+     *
+     * @param direct the result of {@link #directTo}
+     */
     void send(ChannelHandlerContext socket, @Nullable FileDescriptor direct) {
         if (direct != null && isFree(socket)) {
             try {
@@ -118,7 +125,7 @@ final class Departures implements Runnable {
         }
     }
 
-    /** Whether nothing has to go before what is in the room. */
+    /** Whether the channel has no pending bytes that must go first. */
     private static boolean isFree(ChannelHandlerContext socket) {
         ChannelOutboundBuffer queue = socket.channel().unsafe().outboundBuffer();
         return queue != null && queue.totalPendingWriteBytes() == 0;

@@ -27,22 +27,22 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Records as server-sent events. There are no credits here: the connection itself is the flow control, and what it does not take is not read.
+ * Streams records as server-sent events. It uses no credit: the gateway reads records only as fast as the connection accepts them.
  *
- * <p>The last record of a run has an id: one token for all partitions. Browsers send it back as {@code Last-Event-ID}, and go on there. A connection that broke
- * within a run gets the records of that run again.
+ * <p>The last record of a run has an id, which is one resume token for all partitions. Browsers return it as {@code Last-Event-ID} and
+ * continue there. If a connection breaks within a run, the client gets that run again.
  */
 final class EventStream implements Outlet, Pulsed {
 
     private static final int WRITE_QUEUE_BYTES = 256 * 1024;
 
-    /** What the response copies at a time. */
+    /** The bytes that the response copies at a time. */
     private static final int PIECE_BYTES = 64 * 1024;
 
-    /** After so many, a client that has taken nothing loses its connection: what waits for it holds memory. It resumes by the last id. */
+    /** Pulses without progress after which the client is disconnected, as its pending records hold memory. It resumes from its last id. */
     private static final int MOST_IDLE_PULSES = 3;
 
-    /** Within the next event: readers that do not pass over empty ones would take a blank line for one. */
+    /** A comment line without a blank line after it, which some readers would take for an empty event. */
     private static final Buffer COMMENT = Buffer.buffer(":\n");
 
     private final HttpServerResponse response;
@@ -52,22 +52,22 @@ final class EventStream implements Outlet, Pulsed {
     private final View view;
     private final Uuid topicId;
 
-    /** As which others see the reader; empty if they do not. */
+    /** The reader's entry in presence lists; empty if it is not listed. */
     private final Optional<Member> member;
 
     private final SubscriptionHost host;
     private final Map<Integer, ResumeToken.Mark> marks = new TreeMap<>();
 
-    /** What the response has not taken yet, records as references to what all share: a large one for many readers is there once. */
+    /** The pending output. Records are references to shared bytes, so a large record for many readers is in memory once. */
     private final Deque<Buffer> unwritten = new ArrayDeque<>(2);
 
-    /** How much of the first of these is written. */
+    /** The bytes of the first pending buffer that are already written. */
     private int written;
 
-    /** How many pulses in a row found records that wait, and none written since the one before. */
+    /** Consecutive pulses that found pending records and no progress. */
     private int idlePulses;
 
-    /** Whether the stream ends with what is said already. */
+    /** Whether the stream ends after the pending output. */
     private boolean ending;
 
     EventStream(
@@ -89,12 +89,12 @@ final class EventStream implements Outlet, Pulsed {
                 shared.loop(), topic, view, pace, new Credit(Credit.UNLIMITED, Credit.UNLIMITED), this);
     }
 
-    /** @param whole whether partitions that are added later belong to it */
+    /** @param whole whether the stream includes partitions that are added later */
     void start(From from, List<Integer> partitions, boolean whole) {
         response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES);
         response.drainHandler(drained -> onDrained());
         response.closeHandler(closed -> onClosed());
-        // What went wrong closes the connection, which is all that is to be done about it.
+        // A failure closes the connection, and needs no further handling.
         response.exceptionHandler(failure -> {});
         response.putHeader("content-type", "text/event-stream")
                 .putHeader("cache-control", "no-store")
@@ -128,7 +128,7 @@ final class EventStream implements Outlet, Pulsed {
     public void opened(Map<Integer, Position> positions) {
         positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
         JsonObject topic = new JsonObject().put("topicId", topicId.toString());
-        // The same event by its first name. EventSource has an "open" of its own, so pages had two events of one name.
+        // Also sends the event under its old name, which clashes with EventSource's own "open" event.
         event("open", topic);
         member.ifPresent(it -> topic.put("member", it.id()));
         event("begin", topic, mark());
@@ -179,7 +179,7 @@ final class EventStream implements Outlet, Pulsed {
     @Override
     public void pulse(long nowMs) {
         if (visitor.isOver(nowMs)) {
-            drain(0); // who comes back with the same token is told why not
+            drain(0); // a reconnect with the expired token gets the error
         } else if (!isFull()) {
             write(COMMENT);
         } else if (!unwritten.isEmpty() && ++idlePulses > MOST_IDLE_PULSES) {
@@ -187,7 +187,7 @@ final class EventStream implements Outlet, Pulsed {
         }
     }
 
-    /** In the middle of a record nothing can be said: it has no end then, and readers pass over it. */
+    /** Ends the stream. It cannot send a retry time in the middle of an event; readers discard that incomplete event. */
     @Override
     public void drain(long afterMs) {
         if (!isOver()) {
@@ -197,7 +197,7 @@ final class EventStream implements Outlet, Pulsed {
         }
     }
 
-    /** The line that says where to go on after this event. */
+    /** Returns the id line, from which a client resumes after this event. */
     private String mark() {
         return "id: " + new ResumeToken(topicId, List.copyOf(marks.values())).text() + "\n";
     }
@@ -221,12 +221,12 @@ final class EventStream implements Outlet, Pulsed {
         return response.ended() || response.closed();
     }
 
-    /** As much as the response takes. */
+    /** Writes as much as the response accepts. */
     private void writeOn() {
         while (!unwritten.isEmpty() && !isOver() && !response.writeQueueFull()) {
             Buffer first = unwritten.element();
             int end = Math.min(first.length(), written + PIECE_BYTES);
-            // What cannot be written closes the connection, which is noticed.
+            // A failed write closes the connection, and the close handler cleans up.
             response.write(first.slice(written, end)).onFailure(lost -> {});
             idlePulses = 0;
             written = end;

@@ -34,11 +34,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One WebSocket behind its handshake (RFC 6455), on Netty's frames. It takes the connection over from Vert.x, which keeps for each a queue for
- * writers on other threads and more that nothing here needs: six sevenths of the memory of an idle connection. Puts messages together, answers
- * pings, and says goodbye.
+ * One WebSocket after its handshake (RFC 6455), on Netty's frames. It assembles messages, answers pings and performs the closing handshake. It
+ * takes the connection over from Vert.x, which would keep a write queue and other unused state: six sevenths of an idle connection's memory.
  *
- * <p>Belongs to the event loop of the socket. What it tells its listener, it tells on the Vert.x context it was given, of that event loop.
+ * <p>Belongs to the socket's event loop. It calls its listener on the given Vert.x context of that event loop.
  */
 final class FrameSocket extends ChannelInboundHandlerAdapter {
 
@@ -50,20 +49,20 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
     static final int TOO_BIG = 1009;
     static final int RESTART = 1012;
 
-    /** How long the other side may take to say goodbye, too. */
+    /** How long to wait for the peer's close frame. */
     private static final long CLOSING_MS = 10_000;
 
     private static final int CLOSE = 0x88;
     private static final int PONG = 0x8A;
     private static final int LONGEST_CONTROL = 125;
 
-    /** The reserved bit that says so (RFC 7692). */
+    /** The reserved bit that marks a compressed message (RFC 7692). */
     private static final int PACKED = WebSocketExtension.RSV1;
 
-    /** The same, when the node stops. */
+    /** How long to wait for the peer's close frame when the node stops. */
     private static final long STOPPING_MS = 500;
 
-    /** Lets no message through before Vert.x' own handler is there, in whose place this one is. */
+    /** The Vert.x handler that blocks messages until Vert.x has installed its own WebSocket handler, which this class replaces. */
     private static final String WAITING_FOR_VERTX = "unsolicitedMessageHandler";
 
     private final ContextInternal context;
@@ -72,14 +71,14 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
     private final @Nullable Inflate inflate;
     private Listener listener = Listener.NOBODY;
 
-    /** The beginning of a message in fragments; null while there is none. */
+    /** The fragments of an incomplete message; otherwise null. */
     private byte @Nullable [] begun;
 
     private boolean begunIsText;
     private boolean begunIsPacked;
     private boolean closing;
 
-    /** What happens on a socket. */
+    /** Receives the events of a socket. */
     interface Listener {
 
         Listener NOBODY = new Listener() {};
@@ -93,13 +92,13 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         /** The client has sent a close frame. Called before {@link #onClosing}. @param status of the frame, or -1 */
         default void onGoodbye(int status) {}
 
-        /** The last occasion to send anything. */
+        /** The last chance to send a message. */
         default void onClosing() {}
 
-        /** The socket takes bytes again, after it did not. */
+        /** A full socket accepts bytes again. */
         default void onWritable() {}
 
-        /** Nothing comes after this. */
+        /** The last event. */
         default void onClosed() {}
     }
 
@@ -119,7 +118,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Vert.x has a decoder that knows of no extensions. */
+    /** Replaces Vert.x's frame decoder, which rejects extensions. */
     private void letThroughPacked(ChannelPipeline pipeline) {
         ChannelHandlerContext strict = pipeline.context(WebSocket13FrameDecoder.class);
         WebSocketDecoderConfig config = WebSocketDecoderConfig.newBuilder()
@@ -131,17 +130,17 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * To be called before anything was read from the socket; it is nobody else's afterwards.
+     * Takes exclusive ownership of a socket. Call it before anything is read from the socket.
      *
-     * @param mostBytes of one message
-     * @param inflate if both sides have agreed to compress; else null
+     * @param mostBytes the maximum size of a message
+     * @param inflate null unless both sides have agreed on compression
      */
     static FrameSocket takeOver(
             ServerWebSocket socket, ContextInternal context, int mostBytes, @Nullable Inflate inflate) {
         return new FrameSocket(context, socket, mostBytes, inflate);
     }
 
-    /** Whether the other side takes compressed messages. */
+    /** Whether the peer accepts compressed messages. */
     boolean takesPacked() {
         return inflate != null;
     }
@@ -150,17 +149,17 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         listener = told;
     }
 
-    /** Where to write frames, as bytes. */
+    /** Returns the channel to which encoded frames are written. */
     ChannelHandlerContext channel() {
         return channel;
     }
 
-    /** Nothing may be written any more. */
+    /** Whether the socket is closing or closed, so that nothing may be written. */
     boolean isClosed() {
         return closing || !channel.channel().isActive();
     }
 
-    /** Reads no more until {@link #resume}; what was read is still told. */
+    /** Stops reading until {@link #resume}. Messages that were already read still reach the listener. */
     void pause() {
         channel.channel().config().setAutoRead(false);
     }
@@ -205,7 +204,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         } else if (frame instanceof CloseWebSocketFrame close) {
             onClose(close);
         } else if (closing) {
-            return; // it was said before the other side heard
+            return; // the peer sent it before it received the close frame
         } else if (frame instanceof PongWebSocketFrame) {
             listener.onPong(frame.content());
         } else if (frame instanceof PingWebSocketFrame) {
@@ -215,13 +214,13 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Whether a bit is set that means nothing where it is. Only the first frame of a message says that it is compressed (RFC 7692, section 6.1). */
+    /** Whether a frame has an invalid reserved bit. Only the first frame of a message may mark it as compressed (RFC 7692, section 6.1). */
     private static boolean isOutOfOrder(WebSocketFrame frame) {
         boolean begins = frame instanceof TextWebSocketFrame || frame instanceof BinaryWebSocketFrame;
         return frame.rsv() != 0 && !(frame.rsv() == PACKED && begins);
     }
 
-    /** Frames that are about the connection are short, and a server does not mask (RFC 6455, section 5.5). */
+    /** Encodes a control frame. These are short, and a server does not mask them (RFC 6455, section 5.5). */
     private ByteBuf control(int kind, ByteBuf content) {
         int length = Math.min(LONGEST_CONTROL, content.readableBytes());
         return channel.alloc()
@@ -231,14 +230,14 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
                 .writeBytes(content, content.readerIndex(), length);
     }
 
-    /** Who asks without reading the answers gets none. */
+    /** Answers a ping, unless the client has stopped reading. */
     private void pong(ByteBuf content) {
         if (channel.channel().isWritable()) {
             ChannelFuture unused = channel.writeAndFlush(control(PONG, content), channel.voidPromise());
         }
     }
 
-    /** A message, or a part of one. That parts are of one message, the decoder has seen to. */
+    /** Handles a message or a fragment. The decoder has checked that fragments belong to one message. */
     private void onPart(WebSocketFrame frame) {
         boolean text = frame instanceof TextWebSocketFrame || begunIsText && !(frame instanceof BinaryWebSocketFrame);
         ByteBuf content = frame.content();
@@ -277,7 +276,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Bytes that are no text would be changed by reading them as text (RFC 6455, section 8.1). */
+    /** Rejects invalid UTF-8, which decoding would corrupt (RFC 6455, section 8.1). */
     private void onText(ByteBuffer bytes) {
         if (Utf8.isValid(bytes)) {
             listener.onText(StandardCharsets.UTF_8.decode(bytes).toString());
@@ -295,7 +294,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         return bytes;
     }
 
-    /** Says the same, and ends. */
+    /** Echoes the close frame, and ends the connection. */
     private void onClose(CloseWebSocketFrame close) {
         if (closing) {
             end();
@@ -312,7 +311,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext same) {
         if (same.channel().isWritable()) {
-            // Not within the flush that made room: what is written now would not be seen by it.
+            // Deferred, as the running flush would miss bytes that are written now.
             context.runOnContext(later -> listener.onWritable());
         }
     }
@@ -325,7 +324,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         context.dispatch(ended -> told.onClosed());
     }
 
-    /** The node stops, and does not wait long for anybody. */
+    /** Handles the node's shutdown, which does not wait long for clients. */
     @Override
     public void userEventTriggered(ChannelHandlerContext same, Object event) {
         ReferenceCountUtil.release(event);
@@ -335,7 +334,7 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The decoder says what the RFC has against a frame, and takes no more of them; as Vert.x configures it, it does not tell the other side. */
+    /** After an invalid frame the decoder discards all input. As Vert.x configures it, it sends no close frame, so this method does. */
     @Override
     public void exceptionCaught(ChannelHandlerContext same, Throwable failure) {
         if (failure instanceof CorruptedWebSocketFrameException bad) {

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the WebSockets of one event loop, as fast as {@link Admission} lets it: who comes too early waits a moment, or is refused with 503 and
- * {@code Retry-After}.
+ * Opens the WebSockets of one event loop at the rate that {@link Admission} allows. Excess clients wait briefly, or get 503 with {@code
+ * Retry-After}.
  */
 final class Handshakes {
 
@@ -37,10 +37,10 @@ final class Handshakes {
                     + " add these lines to the location: proxy_set_header Upgrade $http_upgrade; proxy_set_header"
                     + " Connection \"upgrade\";";
 
-    /** For who finds every place taken. Who left one is not known before. */
+    /** {@code Retry-After} at the connection limit. It is fixed, as the time of the next disconnect is unknown. */
     private static final int FULL_RETRY_S = 30;
 
-    /** Why a socket of a page that is not admitted is closed; clients do not come back after it. */
+    /** The close code for a page of an origin that is not allowed. Clients do not reconnect after it. */
     private static final short STRANGER = 4403;
 
     private final Vertx vertx;
@@ -86,7 +86,7 @@ final class Handshakes {
                 .anyMatch(it -> it.toLowerCase(Locale.ROOT).contains("upgrade"));
     }
 
-    /** Kafka's protocol has requests that administer the cluster. Where it asks for a login, a page needs a password for them. */
+    /** Kafka's protocol can administer the cluster, so it needs either a login or an origin that may administer. */
     private Optional<String> refusalToKafka(HttpServerRequest request) {
         if (reception.isLimitedToKeys(request)) {
             return Optional.of("the token opens some keys only, and Kafka's protocol has records of all keys");
@@ -120,7 +120,7 @@ final class Handshakes {
 
     private void open(HttpServerRequest request, SubProtocol spoken) {
         if (spoken == SubProtocol.KAFKA) {
-            // Who comes by it logs in as at any other listener of Kafka's.
+            // Kafka clients authenticate inside the protocol, as on any other listener.
             open(request, spoken, reception.nobody(request), false);
             return;
         }
@@ -137,16 +137,16 @@ final class Handshakes {
         });
     }
 
-    /** @param unknown whether the visitor has yet to say who he is */
+    /** @param unknown whether the client has yet to authenticate */
     private void open(HttpServerRequest request, SubProtocol spoken, Visitor visitor, boolean unknown) {
         Inflate inflate = spoken == SubProtocol.KAFKA ? null : agreed(request);
-        // One that cannot be opened is gone, or no WebSocket: then it has had its answer.
+        // If the upgrade fails, the client has disconnected or has already received an error response.
         request.toWebSocket()
                 .onSuccess(socket -> opened(socket, spoken, visitor, unknown, inflate))
                 .onFailure(lost -> LOG.debug("a WebSocket was gone before it was open", lost));
     }
 
-    /** Vert.x could negotiate it too, and would then have a compressor for each connection. */
+    /** Negotiates compression. Vert.x could do that, but would keep a compressor for each connection. */
     private @Nullable Inflate agreed(HttpServerRequest request) {
         List<String> offers = request.headers().getAll("sec-websocket-extensions");
         if (shared.inflate() == null || !DeflateOffer.isAcceptable(String.join(",", offers))) {
@@ -169,7 +169,8 @@ final class Handshakes {
     }
 
     /**
-     * A page cannot read why its WebSocket was not opened, and would try for ever. So one that speaks frames gets a socket on which it is told, and nothing else.
+     * A page cannot read why a handshake failed, and would retry for ever. So a client of the gateway protocol gets a socket that only
+     * delivers the error and closes.
      */
     private void turnAway(HttpServerRequest request, SubProtocol spoken, String text) {
         if (spoken == SubProtocol.KAFKA || !(admission.step(System.nanoTime()) instanceof Admission.Verdict.Enter)) {
@@ -190,7 +191,7 @@ final class Handshakes {
         refuse(request, UNAVAILABLE, "too many at once; come again later");
     }
 
-    /** The connection ends with it: whoever it is has asked for nothing else. */
+    /** Rejects the handshake and closes the connection, which the client opened only for this request. */
     private static void refuse(HttpServerRequest request, int status, String text) {
         request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         Answers.text(request.response(), status, text);

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /healthz}: the process listens. {@code /readyz}: the node is registered and serves. One that cannot take records still serves consumers: it is
- * ready, and says what is wrong. {@code /readyz?replicas=in-sync}: its replicas have caught up too, so the next node can be stopped.
+ * The health checks. {@code /healthz}: the process listens. {@code /readyz}: the node is registered and serves clients. A node that cannot
+ * accept records still serves consumers, so it is ready and reports the problem. {@code /readyz?replicas=in-sync}: its replicas have also
+ * caught up, so the next node can be stopped.
  */
 record HealthResource(Shared shared, Supplier<Future<List<String>>> troubles) {
 

@@ -11,21 +11,21 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heap that HTTP requests of this process take at once, where it depends on what is stored or sent. A request takes its share before the work begins, and returns it when the
- * client has the response. Without room it waits in line for some seconds; then it is refused, and the client may try again. A share that is larger than all there is waits until
- * it is the only one. Any thread.
+ * Limits the heap that this process uses for HTTP requests with a size that depends on stored or sent data. A request reserves memory before
+ * its work begins, and releases it when the client has the response. If no memory is free, it waits for some seconds and then gets a retriable
+ * error. A request larger than the whole budget waits until it is the only one. Thread-safe.
  */
 final class HttpMemory {
 
-    /** The process has one heap, whatever runs in it. An eighth of it leaves room for logs and Kafka's requests. */
+    /** One budget for the whole process. An eighth of the heap leaves room for logs and Kafka requests. */
     private static final HttpMemory OF_THIS_PROCESS =
             new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 8), 10_000);
 
-    /** Of its own: clients may take long to send a body. */
+    /** A separate budget for request bodies, as clients may send them slowly. */
     private static final HttpMemory FOR_BODIES =
             new HttpMemory(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16), 10_000);
 
-    /** A body of less than 100,000 bytes takes less than the connection. */
+    /** A body of fewer than 100,000 bytes needs no reservation: it takes less memory than its connection. */
     private static final int FEW_DIGITS = 6;
 
     private static final int MANY_DIGITS = 18;
@@ -33,10 +33,10 @@ final class HttpMemory {
     private static final long LEAST_BODY_BYTES = 1 << 17;
     private static final long MOST_BODY_BYTES = 2 << 20;
 
-    /** Of a body: bytes, text, parsed, records, a batch. */
+    /** The copies of a body in memory: bytes, text, parsed JSON, records and a batch. */
     private static final int COPIES = 6;
 
-    /** A client that needs longer to send a body loses its connection: others wait for the memory. */
+    /** The time limit for sending a body. A slower client is disconnected, as other requests wait for the memory. */
     private static final long BODY_MS = 120_000;
 
     private final long capacityBytes;
@@ -53,7 +53,7 @@ final class HttpMemory {
         return OF_THIS_PROCESS;
     }
 
-    /** What one request takes. */
+    /** The reservation of one request. */
     final class Share {
         private final Promise<Share> granted;
         private long bytes;
@@ -63,7 +63,7 @@ final class HttpMemory {
             this.bytes = bytes;
         }
 
-        /** Returns what is not needed any more. */
+        /** Releases the part that is no longer needed. */
         void shrink(long neededBytes) {
             reduce(this, neededBytes);
             grant();
@@ -74,7 +74,7 @@ final class HttpMemory {
         }
     }
 
-    /** Takes what it needs to read the request's body before that is read. */
+    /** Reserves memory for a request's body before it is read. */
     static void takeForBody(RoutingContext ctx) {
         String length = ctx.request().getHeader("content-length");
         if (length != null && length.length() < FEW_DIGITS) {
@@ -83,7 +83,7 @@ final class HttpMemory {
         }
         long bytes = length == null || length.length() > MANY_DIGITS ? MOST_BODY_BYTES : Long.parseLong(length);
         ctx.request().pause();
-        ctx.addEndHandler(any -> ctx.request().resume()); // a body that is refused is passed over
+        ctx.addEndHandler(any -> ctx.request().resume()); // discards the body of a rejected request
         FOR_BODIES
                 .take(
                         (ContextInternal) ctx.vertx().getOrCreateContext(),
@@ -103,7 +103,7 @@ final class HttpMemory {
                 .onFailure(ctx::fail);
     }
 
-    /** Completes on the context when there is room; fails with {@link NoRoomException} if there is none for a while. */
+    /** Reserves memory. Completes on the context when it is available, or fails with {@link NoRoomException} after a timeout. */
     Future<Share> take(ContextInternal context, long bytes) {
         Promise<Share> granted = context.promise();
         synchronized (this) {
@@ -120,7 +120,7 @@ final class HttpMemory {
     private void grant() {
         for (Share next = next(); next != null; next = next()) {
             if (!next.granted.tryComplete(next)) {
-                reduce(next, 0); // it was refused while it waited
+                reduce(next, 0); // it timed out while it waited
             }
         }
     }

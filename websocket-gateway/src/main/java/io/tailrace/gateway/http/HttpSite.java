@@ -20,7 +20,7 @@ import java.util.Set;
  * {@link Handshakes} instead.
  *
  * <pre>
- *  /healthz /readyz                {@link HealthResource}, for everybody
+ *  /healthz /readyz                {@link HealthResource}, without a login
  *  /client.js /client.d.ts         {@link Assets}, for pages of any origin
  *  /login /logout                  {@link LoginResource}, where browsers log in elsewhere
  *  /v1/topics                      {@link TopicsResource}
@@ -38,7 +38,7 @@ final class HttpSite {
 
     private static final String VISITOR = "tailrace.visitor";
 
-    /** What is served beside records, and to whom. */
+    /** The site's access rules and optional routes. */
     record Rules(Access access, OriginPolicy origins, Optional<String> developmentTopic) {}
 
     private HttpSite() {}
@@ -84,7 +84,10 @@ final class HttpSite {
         }
     }
 
-    /** For a WebSocket request that has lost its headers on the way, as behind nginx with its defaults; before all else, which would name another cause. */
+    /**
+     * Explains a WebSocket request that lost its upgrade headers, as behind nginx's defaults. It runs first, as other handlers would report a
+     * misleading cause.
+     */
     private static void needsUpgrade(RoutingContext ctx) {
         if (ctx.request().version() != HttpVersion.HTTP_2) {
             ctx.response()
@@ -94,7 +97,7 @@ final class HttpSite {
         Refusals.say(ctx, 426, "upgrade-required", Handshakes.NEEDS_UPGRADE);
     }
 
-    /** A token is for records: what administrates asks for rights of its own, which a token does not narrow. */
+    /** Rejects tokens, which are only for records: admin requests check the user's permissions, which a token does not restrict. */
     private static void withoutToken(RoutingContext ctx) {
         if (visitor(ctx).token().isPresent()) {
             Answers.refuse(ctx, "a token is for records; log in with a name and a password for this");
@@ -103,7 +106,7 @@ final class HttpSite {
         }
     }
 
-    /** Tells browsers that pages of the origins that are admitted may read what they asked for. */
+    /** Adds the CORS headers that let pages of allowed origins read responses. */
     private static void mountCors(Router router, OriginPolicy origins) {
         if (origins.patterns().isEmpty()) {
             return;
@@ -127,7 +130,7 @@ final class HttpSite {
         ctx.next();
     }
 
-    /** Who asks; known behind {@link Login}. */
+    /** Returns the client's identity, which {@link Login} has set. */
     static Visitor visitor(RoutingContext ctx) {
         return ctx.get(VISITOR);
     }

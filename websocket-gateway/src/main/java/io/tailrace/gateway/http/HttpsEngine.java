@@ -20,8 +20,8 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * The JVM's TLS for a port of HTTP, with an answer for those who come without: the first byte of theirs is a letter, which that of a TLS record never is.
- * Everything else is passed on as it is.
+ * The JVM's TLS engine for an HTTP port, plus a response for clients that send plain text. Their first byte is a letter, which never starts a
+ * TLS record. All other input passes unchanged.
  */
 final class HttpsEngine extends JdkSSLEngineOptions {
 
@@ -30,7 +30,7 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         return new Factory(super.sslContextFactory());
     }
 
-    /** Its setters answer with themselves, so each has to be passed on. */
+    /** The real factory's setters return that factory, so each one has to be wrapped. */
     private record Factory(SslContextFactory real) implements SslContextFactory {
 
         @Override
@@ -81,7 +81,7 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         }
     }
 
-    /** Makes handlers that look at the first byte. */
+    /** Creates handlers that inspect the first byte. */
     private static final class Contexts extends SslContext {
 
         private final SslContext real;
@@ -101,7 +101,7 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         }
 
         @Override
-        @SuppressWarnings("deprecation") // Netty has no other
+        @SuppressWarnings("deprecation") // Netty has no replacement
         public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
             return real.applicationProtocolNegotiator();
         }
@@ -133,7 +133,7 @@ final class HttpsEngine extends JdkSSLEngineOptions {
         }
     }
 
-    /** That of one connection. */
+    /** The handler of one connection. */
     private static final class Handler extends SslHandler {
 
         private boolean isTls;

@@ -12,20 +12,20 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Responses whose size depends on what is stored. Each is made when there is memory for it, and returns the memory as soon as the client has it. */
+/** Sends responses with a size that depends on stored data. Each is built when memory is available, and releases it once the client has it. */
 final class LargeAnswer {
 
     static final String JSON = "application/json";
 
-    /** Copied out of the heap at a time. */
+    /** The bytes that are copied out of the heap at a time. */
     private static final int PIECE_BYTES = 256 * 1024;
 
-    /** A client that takes no further piece for so long loses its connection: others wait for the memory. */
+    /** A client that accepts no data for this long is disconnected, as other requests wait for the memory. */
     private static final long PATIENCE_S = 60;
 
     private LargeAnswer() {}
 
-    /** What it takes to list topics and partitions, or to go through them. */
+    /** Estimates the heap for listing or scanning all topics and partitions. */
     static long heapBytes(ClusterImage image) {
         long partitions = image.topics().values().stream()
                 .mapToLong(topic -> topic.partitions().size())
@@ -33,7 +33,7 @@ final class LargeAnswer {
         return (1 << 20) + 512L * image.topics().size() + 256 * partitions;
     }
 
-    /** @param heapBytes about how much it takes to make the response */
+    /** @param heapBytes the estimated heap for building the response */
     static void send(RoutingContext ctx, long heapBytes, String contentType, Supplier<Future<Buffer>> answer) {
         HttpServerResponse response = ctx.response();
         HttpMemory.ofThisProcess()
@@ -50,7 +50,7 @@ final class LargeAnswer {
                 });
     }
 
-    /** A refusal before anything was asked is one like any other. */
+    /** Turns a synchronous exception into a failed future. */
     private static Future<Buffer> make(Supplier<Future<Buffer>> answer) {
         return Future.succeededFuture().compose(now -> answer.get());
     }

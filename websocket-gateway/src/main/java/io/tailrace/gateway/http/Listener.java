@@ -27,10 +27,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The HTTP server of one event loop, with all that hangs on it. */
+/** The HTTP server of one event loop, with its routes and connections. */
 public final class Listener {
 
-    /** Long-lived connections of one event loop; further ones are told to come later. */
+    /** Maximum long-lived connections per event loop. Further clients must retry later. */
     private static final int MAX_CONNECTIONS = 50_000;
 
     private static final int MAX_HEADER_BYTES = 16 * 1024;
@@ -38,7 +38,7 @@ public final class Listener {
     /** HTTP/2 counts 32 bytes more for each header (RFC 9113, section 6.5.2). */
     private static final int MAX_HTTP2_HEADER_BYTES = MAX_HEADER_BYTES + 64 * 32;
 
-    /** A restart takes about that long: no use in coming back much sooner. */
+    /** A restart takes about this long, so much earlier reconnects would fail. */
     private static final long LEAST_SPREAD_MS = 2_000;
 
     private final HttpServer server;
@@ -50,13 +50,13 @@ public final class Listener {
     private final Pulse pulse;
 
     /**
-     * Who may come, and to what.
+     * The listener's settings.
      *
-     * @param allowedOrigins pages of which other origins may connect
+     * @param allowedOrigins other origins that may connect
      * @param handshakes how fast WebSockets are opened
-     * @param compresses whether records are compressed for clients that want it
+     * @param compresses whether records are compressed for clients that offer it
      * @param developmentTopic see {@code GatewayConfig}
-     * @param tls how the port encrypts, if it does
+     * @param tls the port's TLS settings, if any
      */
     public record Rules(
             int nodeId,
@@ -67,7 +67,7 @@ public final class Listener {
             Optional<ServerSSLOptions> tls,
             Access access) {}
 
-    /** What it serves. */
+    /** The services behind the routes. */
     public record Served(
             EventLoopServices loop,
             Assets assets,
@@ -79,7 +79,7 @@ public final class Listener {
             KafkaSockets.Loop kafka,
             Handler<HttpConnection> newcomers) {}
 
-    /** To be made on the context that is to serve. */
+    /** Call it on the context that will serve the connections. */
     public Listener(Vertx vertx, String host, Rules rules, MetadataView metadata, Served served) {
         this.server = vertx.createHttpServer(options(rules.tls()));
         server.connectionHandler(served.newcomers());
@@ -119,7 +119,7 @@ public final class Listener {
         });
     }
 
-    /** Vert.x' compression is off: it would cost a dictionary for each connection, and work for each of them. */
+    /** Vert.x's compression is off, as it would need a dictionary and separate work for each connection. */
     private HttpServerOptions options(Optional<ServerSSLOptions> tls) {
         HttpServerOptions options = new HttpServerOptions()
                 .setPerMessageWebSocketCompressionSupported(false)
@@ -128,7 +128,7 @@ public final class Listener {
                 .setMaxWebSocketFrameSize(limits.frameBytes())
                 .setMaxWebSocketMessageSize(limits.frameBytes())
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
-                .setHttp2ClearTextEnabled(false) // no browser speaks it
+                .setHttp2ClearTextEnabled(false) // no browser supports it
                 .setTcpNoDelay(true)
                 .setReuseAddress(true);
         SubProtocol.names().forEach(options::addWebSocketSubProtocol);
@@ -136,7 +136,7 @@ public final class Listener {
         return options;
     }
 
-    /** Browsers take HTTP/2 then, and go on opening WebSockets by HTTP/1.1. */
+    /** Enables TLS. Browsers then use HTTP/2, but still open WebSockets over HTTP/1.1. */
     private static void encrypt(HttpServerOptions options, ServerSSLOptions tls) {
         options.getInitialSettings().setMaxHeaderListSize(MAX_HTTP2_HEADER_BYTES);
         options.setSsl(true)
@@ -151,7 +151,7 @@ public final class Listener {
         tls.getEnabledCipherSuites().forEach(options::addEnabledCipherSuite);
     }
 
-    /** Encrypts connections that come from now on in this way. */
+    /** Uses these TLS settings for new connections. */
     public Future<Boolean> renew(ServerSSLOptions tls) {
         HttpServer second = registryServer;
         return server.updateSSLOptions(tls, true)
@@ -173,7 +173,7 @@ public final class Listener {
         return second.listen(port, host);
     }
 
-    /** Says goodbye to everybody. */
+    /** Asks all clients to reconnect, and closes the server. */
     public Future<Void> close() {
         pulse.drain(Math.max(LEAST_SPREAD_MS, admission.spreadMs(pulse.size())));
         HttpServer second = registryServer;

@@ -9,9 +9,9 @@ import io.vertx.ext.web.handler.AuthenticationHandler;
 import java.util.Optional;
 
 /**
- * Lets nobody past who has to say who he is and does not.
+ * Authenticates each request, and rejects it if a required login is missing or wrong.
  *
- * @param elsewhere where browsers log in; empty if they ask for a name and a password themselves
+ * @param elsewhere the login at an identity provider; empty if browsers prompt for a name and password
  */
 record Login(Reception reception, Optional<LoginResource> elsewhere) implements AuthenticationHandler {
 

@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the console is logged in to by the company's own log-in service: {@code /} sends a browser there that has no session, {@code /login} is where it comes back, {@code
- * /logout} ends the session.
+ * Logs the console in at an external identity provider. {@code /} redirects a browser without a session to the provider, the browser returns
+ * to {@code /login}, and {@code /logout} ends the session.
  *
- * <p>The session is the service's token, in a cookie that scripts cannot read. So every node knows it, and it ends when the token does.
+ * <p>The session is the provider's token, in a cookie that scripts cannot read. So it is valid on every node, and ends when the token expires.
  */
 record LoginResource(Access access, LoginService service) {
 
@@ -32,12 +32,12 @@ record LoginResource(Access access, LoginService service) {
     private static final String LOGIN = "/login";
     private static final String LOGOUT = "/logout";
 
-    /** The console, as seen from {@link #LOGIN}: also if a proxy has put all of it below another path. */
+    /** The console's address relative to {@link #LOGIN}, which also works behind a proxy with a path prefix. */
     private static final String CONSOLE = "./";
 
     private static final String SESSION = "tailrace-session";
 
-    /** Begins the name of a cookie for each log-in under way: a browser may open several pages at once. */
+    /** The name prefix of the cookies for logins in progress. A browser may start several at once. */
     private static final String ATTEMPT = "tailrace-login-";
 
     private static final int STATE_IN_NAME = 8;
@@ -50,7 +50,7 @@ record LoginResource(Access access, LoginService service) {
 
     /** The token of a browser that has logged in. */
     static Optional<String> session(HttpServerRequest request) {
-        // Pages of other origins act for nobody but themselves.
+        // A page of another origin must not use the console's session.
         return OriginPolicy.isForeign(request)
                 ? Optional.empty()
                 : Optional.ofNullable(request.getCookie(SESSION)).map(Cookie::getValue);
@@ -61,7 +61,7 @@ record LoginResource(Access access, LoginService service) {
         router.get(LOGOUT).handler(this::leave);
     }
 
-    /** Sends a browser to the service if it wants to see the console; false if it wants something else. */
+    /** Redirects a request for the console to the identity provider. Returns false for any other request. */
     boolean sendAway(RoutingContext ctx) {
         HttpServerRequest request = ctx.request();
         if (!"/".equals(request.path()) || OriginPolicy.isForeign(request)) {
@@ -148,7 +148,7 @@ record LoginResource(Access access, LoginService service) {
     }
 
     private static void redirect(RoutingContext ctx, String address) {
-        // A browser that has gone away is sent nowhere.
+        // The redirect fails if the browser has disconnected, which needs no handling.
         ctx.response()
                 .setStatusCode(SEE_OTHER)
                 .putHeader(HttpHeaders.LOCATION, address)

@@ -8,7 +8,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** {@code /metrics}, as Prometheus reads it. Names of groups and topics are in there: for those who may look at the cluster. */
+/** Serves {@code /metrics} in Prometheus' format. It contains group and topic names, so it needs permission to describe the cluster. */
 record MetricsResource(Shared shared, Supplier<Future<String>> scrape) {
 
     static final String PATH = "/metrics";

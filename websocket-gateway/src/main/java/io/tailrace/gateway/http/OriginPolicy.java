@@ -15,15 +15,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose pages may talk to the gateway: those it serves itself, and those of the origins an operator named. Browsers let any page open a
- * WebSocket to anywhere, so it is the server that has to refuse. Programs that are no browsers send no origin, and pass.
+ * Decides which pages may use the gateway: its own, and those of the configured origins. Browsers let any page open a WebSocket to any
+ * address, so the server has to check. Other programs send no origin, and pass.
  *
- * <p>A server that is bound to loopback admits pages of all servers on this machine: who runs one can reach the gateway anyway, and a page under development comes from a port of its own.
- * It also insists on being called by a loopback name, or by the host of an origin that was named (a proxy on the same machine keeps it): otherwise a page could have its own name resolve to
- * 127.0.0.1 and be of the "same origin" (DNS rebinding).
+ * <p>A server that is bound to loopback admits pages of all servers on this machine. Local users can reach the gateway anyway, and a page
+ * under development comes from its own port. The request must then name a loopback host, or the host of a configured origin (a local proxy
+ * keeps it). Otherwise a page could resolve its own name to 127.0.0.1 and count as the same origin (DNS rebinding).
  *
- * <p>Pages of other local servers may use records only: each notebook, preview and demo that a user opens is one. To administer the cluster, a page needs the server's own origin or
- * one that the operator named.
+ * <p>Pages of other local servers may only use records, as every notebook, preview and demo is such a page. To administer the cluster, a page
+ * needs the server's own origin or a configured one.
  */
 final class OriginPolicy {
 
@@ -40,7 +40,7 @@ final class OriginPolicy {
     private static final Pattern LOCAL = Pattern.compile(LOOPBACK_ORIGIN);
     private static final String EVERY_ORIGIN = ".*";
 
-    /** Of the origins that the operator named. */
+    /** The patterns of the configured origins. */
     private final List<Pattern> named;
 
     private final Set<String> hosts;
@@ -54,7 +54,7 @@ final class OriginPolicy {
         this.hosts = allowed.stream().map(OriginPolicy::host).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Regular expressions of the other origins whose pages are admitted. */
+    /** Returns regular expressions for the other allowed origins. */
     List<String> patterns() {
         return Stream.concat(
                         named.stream().map(Pattern::pattern),
@@ -87,13 +87,13 @@ final class OriginPolicy {
                         + " that origin in " + REMEDY);
     }
 
-    /** Whether a page of another origin asks, so that its browser wants to be told that it may. */
+    /** Whether the request comes from a page of another origin, so that the browser needs CORS headers. */
     static boolean isForeign(HttpServerRequest request) {
         String origin = request.headers().get(HttpHeaders.ORIGIN);
         return origin != null && !isSame(origin, called(request));
     }
 
-    /** What the client calls this server; HTTP/2 has no header for it. */
+    /** Returns the host that the client addressed. HTTP/2 has an authority instead of the Host header. */
     private static @Nullable String called(HttpServerRequest request) {
         String host = request.headers().get(HttpHeaders.HOST);
         HostAndPort authority = host == null ? request.authority() : null;

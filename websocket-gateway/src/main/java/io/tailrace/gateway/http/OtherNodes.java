@@ -10,16 +10,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a client finds the rest of the cluster when this node is away.
+ * The addresses of the other nodes, which a client tries when this node is down.
  *
- * <p>Only a client that has dialled the advertised address of this node gets those of the others. Behind a proxy they could not be reached, and the proxy chooses the node.
+ * <p>Only a client that connected to this node's advertised address gets them. Behind a proxy they would be unreachable, and the proxy chooses
+ * the node.
  */
 record OtherNodes(int nodeId, MetadataView metadata) {
 
     /** The name under which nodes register their HTTP port. */
     private static final String LISTENER = "WEBSOCKET";
 
-    /** @param dialled as the client named this node; null if it did not */
+    /** @param dialled the address that the client used for this node; null if it named none */
     List<String> seenFrom(@Nullable HostAndPort dialled) {
         Optional<Endpoint> here =
                 Optional.ofNullable(metadata.image().brokers().get(nodeId)).flatMap(OtherNodes::endpoint);
@@ -48,7 +49,7 @@ record OtherNodes(int nodeId, MetadataView metadata) {
                         || OriginPolicy.isLoopback(here.host()) && OriginPolicy.isLoopback(dialled.host()));
     }
 
-    /** Keeps the client's own name for this machine: pages have logged in by that. */
+    /** Keeps the client's name for a loopback host, as the page's login belongs to that name. */
     private static String address(Endpoint there, HostAndPort dialled) {
         String host = OriginPolicy.isLoopback(there.host()) ? dialled.host() : there.host();
         String literal = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;

@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What is said to a client that speaks plain HTTP to a port that speaks TLS. Browsers are sent on to the right address; everything else is told it, as it may have
- * sent something that should not have gone unencrypted.
+ * The response to plain HTTP on a TLS port. Browsers are redirected to the https address. Other clients get an error with that address, as
+ * they may have sent data that should have been encrypted.
  */
 final class PlainHttp {
 
@@ -27,7 +27,7 @@ final class PlainHttp {
 
     private PlainHttp() {}
 
-    /** Answers and closes when the head of the request is there; waits for more until then. */
+    /** Responds and closes once the request's head is complete; until then it waits for more bytes. */
     static void answer(ChannelHandlerContext channel, ByteBuf in) {
         String head = in.toString(in.readerIndex(), Math.min(in.readableBytes(), MOST_HEAD_BYTES), ISO_8859_1);
         int end = head.indexOf("\r\n\r\n");

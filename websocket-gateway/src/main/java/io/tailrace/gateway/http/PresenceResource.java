@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 /** {@code /v1/topics/:topic/presence}: the subscribers that are present, at any node; with {@code key}, those of this key. */
 record PresenceResource(Shared shared) {
 
-    /** Of a list whose members have all the data that they may have. */
+    /** The heap for a full list in which every member has the maximum of data. */
     private static final long HEAP_BYTES = 2 << 20;
 
     void mount(Router router) {

@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does for a publish session what it wants done, on the connection that the client has now. What was begun goes on when the connection is gone;
- * the next one takes its place.
+ * Performs the effects of a {@link PublishSession} on the client's current connection. Writes in progress continue after a disconnect, and the
+ * next connection replaces this one.
  */
 final class PublishHost implements PublishSession.Client {
 
     private static final Logger LOG = LoggerFactory.getLogger(PublishHost.class);
 
-    /** Between two attempts to write the same. */
+    /** The pause before a write is retried. */
     private static final long WAIT_MS = 250;
 
     private static final short INIT_PRODUCER_ID_VERSION = 4;
@@ -39,7 +39,7 @@ final class PublishHost implements PublishSession.Client {
     private final Visitor visitor;
     private final PublishSession.Client client;
 
-    /** @param client told from any thread */
+    /** @param client may be called from any thread */
     PublishHost(PublishSession session, Shared shared, Visitor visitor, PublishSession.Client client) {
         this.session = session;
         this.shared = shared;
@@ -62,7 +62,7 @@ final class PublishHost implements PublishSession.Client {
         perform(() -> session.connect(this, known));
     }
 
-    /** What the client says. Nobody listens any more if it has come back elsewhere: it says it there, too. */
+    /** Passes a client's event to the session. It is ignored if the client has reconnected elsewhere, as the client repeats it there. */
     void hear(PublishEvent event) {
         perform(() -> session.belongsTo(this) ? session.step(event) : List.of());
     }
@@ -75,7 +75,7 @@ final class PublishHost implements PublishSession.Client {
         perform(() -> session.step(event));
     }
 
-    /** What is told leaves in the order in which it was decided; the rest has no order. */
+    /** Performs the effects of one step. Frames to the client keep their order; other effects are unordered. */
     private void perform(Supplier<List<PublishEffect>> step) {
         List<PublishEffect> others = new ArrayList<>();
         synchronized (session) {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The long-lived connections of one event loop. One timer looks after all of them, a few at each tick: a ping is a write, and its answer a read, at
- * both ends. Thousands of them at once would be heard as a pause in whatever else is sent.
+ * Pings the long-lived connections of one event loop. One timer serves all of them, a few per tick. Each ping costs a write and a read at both
+ * ends, so thousands at once would delay other traffic.
  */
 final class Pulse {
 
@@ -22,7 +22,7 @@ final class Pulse {
     private final int most;
     private final long tickMs;
 
-    /** By the tick at which they are looked after, which is one of their own: they need not be found. */
+    /** The connections, by the tick in which they are checked. A connection's tick follows from the connection itself, so removal needs no search. */
     private final List<Set<Pulsed>> rounds = new ArrayList<>(TICKS);
 
     private long timer = NO_TIMER;
@@ -30,8 +30,8 @@ final class Pulse {
     private int size;
 
     /**
-     * @param most connections
-     * @param roundMs how often each connection is looked after
+     * @param most the maximum number of connections
+     * @param roundMs how often each connection is checked
      */
     Pulse(Vertx vertx, int most, long roundMs) {
         this.vertx = vertx;
@@ -65,18 +65,18 @@ final class Pulse {
         }
     }
 
-    /** Looks after some; after as many ticks as there are in a round, after all. */
+    /** Checks the connections of the next tick. One round of ticks covers all of them. */
     void tick(long nowMs) {
         tick = (tick + 1) % TICKS;
         List.copyOf(rounds.get(tick)).forEach(connection -> connection.pulse(nowMs));
     }
 
-    /** Whether it ticks, which costs something. */
+    /** Whether the timer runs, which costs CPU. */
     boolean isRunning() {
         return timer != NO_TIMER;
     }
 
-    /** @param spreadMs all are told to come back, one after the other, within this time */
+    /** @param spreadMs the time over which the clients' reconnects are spread */
     void drain(long spreadMs) {
         List<Pulsed> all = rounds.stream().flatMap(Set::stream).toList();
         for (int i = 0; i < all.size(); i++) {

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
-/** A connection that is looked after from time to time, and told when the server stops. */
+/** A connection that {@link Pulse} checks periodically and notifies when the server stops. */
 interface Pulsed {
 
-    /** Makes the connection heard at the other end, or gives it up. */
+    /** Sends a keep-alive, or closes a dead connection. */
     void pulse(long nowMs);
 
-    /** Says goodbye and closes. @param afterMs when the client should come back: others come before and behind it */
+    /**
+     * Asks the client to reconnect, and closes the connection.
+     *
+     * @param afterMs the client's delay, which spreads the reconnects
+     */
     void drain(long afterMs);
 }

@@ -20,17 +20,18 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who comes by HTTP: by a name and a password in the request (Basic, RFC 7617), which browsers ask for and then send with every request of a page, those for WebSockets among them; or
- * by a token, which pages of other origins have instead, and browsers that have logged in by {@link LoginResource}. Where nobody is asked, everybody is {@code User:ANONYMOUS}, or whom a certificate names.
+ * Authenticates HTTP clients by a password or a token. Browsers prompt for the password (Basic, RFC 7617) and send it with every request,
+ * including WebSocket handshakes. Pages of other origins use a token, as do browsers after a login by {@link LoginResource}. If authentication
+ * is off, the principal is that of the client certificate, or {@code User:ANONYMOUS}.
  *
- * <p>A password that was right is not checked again for some seconds, which is how long one that was taken away still opens something. One event loop.
+ * <p>A correct password is cached for some seconds, so a revoked one works for that long. Belongs to one event loop.
  */
 final class Reception {
 
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
 
-    /** A token among the sub-protocols of a WebSocket: the only header that pages can choose there. */
+    /** The prefix of a token in the sub-protocol list, the only WebSocket header that pages can set. */
     private static final String BEARER_PROTOCOL = "bearer.";
 
     private static final String PROTOCOLS = "sec-websocket-protocol";
@@ -45,17 +46,17 @@ final class Reception {
 
     private final Access access;
 
-    /** By what they sent, the oldest first. */
+    /** Recently verified logins by Authorization header, oldest first. */
     private final Map<String, Trusted> trusted = new LinkedHashMap<>();
 
-    /** Who came last without a password. Many come by one proxy, and need not be kept one by one. */
+    /** The last identity without a password. Many clients come through one proxy, and can share the object. */
     private @Nullable Visitor last;
 
     Reception(Access access) {
         this.access = access;
     }
 
-    /** Who comes without a password: known by a certificate, if at all. */
+    /** Returns the identity of a client without a login: that of its certificate, or anonymous. */
     Visitor nobody(HttpServerRequest request) {
         SSLSession session = request.connection().sslSession();
         Visitor visitor = Visitor.of(
@@ -68,7 +69,7 @@ final class Reception {
         return visitor;
     }
 
-    /** Fails if that has to be said and was not, or not truly; with words for the visitor. Done at once where nobody is asked. */
+    /** Authenticates a request, at once if authentication is off. Missing or wrong credentials fail with a message for the client. */
     Future<Visitor> visitor(HttpServerRequest request) {
         String token = token(request);
         if (!minds(token)) {
@@ -80,28 +81,28 @@ final class Reception {
                     .onFailure(
                             why -> access.tell(AccessEvent.noLogin(host, "Bearer", String.valueOf(why.getMessage()))));
         }
-        String told = request.headers().get(HttpHeaders.AUTHORIZATION);
-        if (told == null && access.loginService().isPresent()) {
+        String header = request.headers().get(HttpHeaders.AUTHORIZATION);
+        if (header == null && access.loginService().isPresent()) {
             return LoginResource.session(request)
                     .map(session -> bearer(session, host))
                     .orElseGet(() -> Future.failedFuture("log in: open the console, or send a token or a password"));
         }
-        if (told == null || !begins(told, BASIC)) {
+        if (header == null || !begins(header, BASIC)) {
             return Future.failedFuture("a name and a password are needed, or a token");
         }
-        Trusted known = trusted.get(told);
+        Trusted known = trusted.get(header);
         if (known != null && known.untilNs() - System.nanoTime() > 0) {
             return Future.succeededFuture(Visitor.of(known.principal(), request.remoteAddress(), access));
         }
-        return check(told)
+        return check(header)
                 .onSuccess(principal -> access.tell(AccessEvent.login(principal, host, "Basic")))
                 .onFailure(why -> access.tell(AccessEvent.noLogin(host, "Basic", String.valueOf(why.getMessage()))))
                 .map(principal -> Visitor.of(principal, request.remoteAddress(), access));
     }
 
     /**
-     * Whether a client without a login may still send a token in its first frame. Pages have to, and programs that use the same client: they name the sub-protocol of
-     * those frames, or come from another origin. All others learn from the response that they have to log in.
+     * Whether a client without a login may still send a token in its first frame. Pages must do so, as must programs that use the browser
+     * client. They name the gateway's sub-protocol or come from another origin. All other clients get a login challenge.
      */
     boolean mayTellLater(HttpServerRequest request) {
         return token(request) == null
@@ -113,7 +114,7 @@ final class Reception {
         return access.asksWho();
     }
 
-    /** Whether the client has a token that opens some keys only. */
+    /** Whether the client has a token that is restricted to some keys. */
     boolean isLimitedToKeys(HttpServerRequest request) {
         String token = token(request);
         return token != null
@@ -123,13 +124,14 @@ final class Reception {
     }
 
     /**
-     * Whether the token of a client counts. Without authentication only tokens with keys or data count: a page under development then sees what it will see later.
+     * Whether a client's token applies. Without authentication only tokens with keys or data do, so a page behaves in development as in
+     * production.
      */
     boolean minds(@Nullable String token) {
         return access.asksWho() || token != null && Visitor.isLimited(token, access);
     }
 
-    /** Who brings a token, of this cluster or of the log-in service. Fails with words for the visitor. */
+    /** Verifies a token of this cluster or of the identity provider. A failure has a message for the client. */
     Future<Visitor> bearer(String token, String host) {
         if (token.chars().filter(it -> it == '.').count() == DOTS_IN_JWT) {
             return access.bearer(token)
@@ -143,11 +145,11 @@ final class Reception {
                         "the token is not one of this cluster, or the password of its maker has changed"));
     }
 
-    /** In a header; or where pages have no say in those: among the sub-protocols, or in the address of a stream. */
+    /** Finds the token in the Authorization header or, for pages that cannot set it, in the sub-protocols or a stream's query. */
     private static @Nullable String token(HttpServerRequest request) {
-        String told = request.headers().get(HttpHeaders.AUTHORIZATION);
-        if (told != null) {
-            return begins(told, BEARER) ? told.substring(BEARER.length()).strip() : null;
+        String header = request.headers().get(HttpHeaders.AUTHORIZATION);
+        if (header != null) {
+            return begins(header, BEARER) ? header.substring(BEARER.length()).strip() : null;
         }
         String protocols = request.headers().get(PROTOCOLS);
         if (protocols != null) {
@@ -160,15 +162,15 @@ final class Reception {
         return request.method().equals(HttpMethod.GET) ? request.getParam(RecordsResource.TOKEN) : null;
     }
 
-    private static boolean begins(String told, String scheme) {
-        return told.regionMatches(true, 0, scheme, 0, scheme.length());
+    private static boolean begins(String header, String scheme) {
+        return header.regionMatches(true, 0, scheme, 0, scheme.length());
     }
 
-    private Future<KafkaPrincipal> check(String told) {
+    private Future<KafkaPrincipal> check(String header) {
         String pair;
         try {
             pair = new String(
-                    Base64.getDecoder().decode(told.substring(BASIC.length()).strip()), UTF_8);
+                    Base64.getDecoder().decode(header.substring(BASIC.length()).strip()), UTF_8);
         } catch (IllegalArgumentException garbled) {
             return Future.failedFuture("the name and the password are not in Base64");
         }
@@ -179,20 +181,20 @@ final class Reception {
                 return Future.failedFuture("wrong name or password");
             }
             KafkaPrincipal principal = new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user);
-            trust(told, principal);
+            trust(header, principal);
             return Future.succeededFuture(principal);
         });
     }
 
-    private void trust(String told, KafkaPrincipal principal) {
-        trusted.remove(told);
-        trusted.put(told, new Trusted(principal, System.nanoTime() + TRUST_NS));
+    private void trust(String header, KafkaPrincipal principal) {
+        trusted.remove(header);
+        trusted.put(header, new Trusted(principal, System.nanoTime() + TRUST_NS));
         if (trusted.size() > MOST_TRUSTED) {
             trusted.remove(trusted.keySet().iterator().next());
         }
     }
 
-    /** Says why; has a browser ask its user, unless it was a token that did not do, or the user logs in elsewhere. */
+    /** Responds with 401 and the reason. A browser then prompts for a password, unless a token failed or an identity provider is configured. */
     void refuse(HttpServerRequest request, Throwable why) {
         request.response().putHeader("www-authenticate", challenge(request));
         Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));

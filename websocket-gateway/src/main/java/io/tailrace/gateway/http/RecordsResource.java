@@ -42,10 +42,10 @@ final class RecordsResource {
 
     private static final String PATH = "/v1/topics/:topic/records";
 
-    /** What names a token in an address: EventSource sends no headers of a page's choosing. */
+    /** The query parameter for a token, as EventSource cannot send custom headers. */
     static final String TOKEN = "token";
 
-    /** What the address of a stream may say. */
+    /** The query parameters of a stream. */
     private static final Set<String> PARAMETERS = Set.of(
             "from",
             "timestamp",
@@ -72,7 +72,7 @@ final class RecordsResource {
     void mount(Router router, Optional<String> developmentTopic) {
         router.get(PATH).handler(ctx -> get(ctx, ctx.pathParam("topic")));
         router.head(PATH).handler(ctx -> {
-            // The head of a stream, which has none of its own to wait for.
+            // A HEAD request gets the stream's headers at once.
             ctx.response().putHeader("content-type", "text/event-stream").end().onFailure(lost -> {});
         });
         router.post(PATH).handler(HttpMemory::takeForBody);
@@ -140,7 +140,7 @@ final class RecordsResource {
                 .start(from, partitions, asked.isEmpty());
     }
 
-    /** A response that ends: the last records, or the first ones from a place on. */
+    /** Returns a finite list: the last records, or the first ones from a position. */
     private void list(RoutingContext ctx, TopicImage topic, List<Integer> partitions, MultiMap parameters, From from) {
         boolean fromStart = !(from instanceof From.Everywhere it && it.start() instanceof StartPoint.Latest);
         if (!(from instanceof From.Everywhere start)
@@ -149,7 +149,7 @@ final class RecordsResource {
             throw BadFrameException.of(
                     "last and limit go with partition, filter and preview; limit also with from and timestamp");
         }
-        ClientFrames.filter(parameters.get("filter")); // says what is wrong with it
+        ClientFrames.filter(parameters.get("filter")); // throws if the filter is invalid
         JsonObject wish = new JsonObject()
                 .put("decode", decodes(parameters))
                 .put("order", fromStart ? "oldest" : "newest")
@@ -191,7 +191,7 @@ final class RecordsResource {
                 everyMs == null ? OptionalLong.empty() : OptionalLong.of(number("everyMs", everyMs)));
     }
 
-    /** Browsers send the id of the last event as a header when they come back; pages that bring their own reader can send it in the address. */
+    /** Browsers send the last event id as a header when they reconnect. Pages with their own reader can send it in the query. */
     private static From from(@Nullable String header, MultiMap parameters) {
         String last = header == null || header.isEmpty() ? parameters.get("lastEventId") : header;
         if (last != null && !last.isEmpty()) {
@@ -210,7 +210,7 @@ final class RecordsResource {
         if (text.matches("\\d{1,15}")) {
             return Long.parseLong(text);
         }
-        // Of a plus sign in an address comes a space.
+        // Decoding the query turned a plus sign into a space.
         String full = (text.matches("[\\d-]{10}") ? text + "T00:00" : text.replaceFirst("^([\\d-]{10}) ", "$1T"))
                 .replace(' ', '+');
         try {
@@ -229,7 +229,7 @@ final class RecordsResource {
         return Long.parseLong(text);
     }
 
-    /** For trying things out: a record with this value. */
+    /** For development: writes a record with the given value. */
     private void produce(RoutingContext ctx, String name) {
         String message = ctx.queryParams().get("message");
         if (message == null) {
@@ -242,7 +242,7 @@ final class RecordsResource {
                         NewRecord.ANY_PARTITION, null, message.getBytes(StandardCharsets.UTF_8), List.of())));
     }
 
-    /** All of them, or none if the client may not write one. */
+    /** Writes all records, or none if any of them is forbidden. */
     private void write(RoutingContext ctx, String name, List<NewRecord> records) {
         if (mayWrite(ctx, name, records)) {
             shared.topics()
@@ -251,7 +251,7 @@ final class RecordsResource {
         }
     }
 
-    /** Responds with the reason if not. */
+    /** Whether the client may write all records. If not, it responds with the reason. */
     private static boolean mayWrite(RoutingContext ctx, String name, List<NewRecord> records) {
         for (NewRecord record : records) {
             String refusal = HttpSite.visitor(ctx).refusalToWrite(record.key(), name);

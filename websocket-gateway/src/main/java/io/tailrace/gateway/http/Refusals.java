@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a client is told when its request fails: always {@code {"code","retriable","text"}} below {@code /v1}, a line of text elsewhere. */
+/** Writes the response to a failed request: always {@code {"code","retriable","text"}} below {@code /v1}, and a line of text elsewhere. */
 final class Refusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
@@ -36,7 +36,7 @@ final class Refusals {
                 .errorHandler(500, Refusals::failed);
     }
 
-    /** What an address takes; Vert.x Web does not tell. */
+    /** Returns the methods that a path allows, as Vert.x Web does not report them. */
     private static String methods(Router router, String path) {
         return router.getRoutes().stream()
                 .filter(route -> route.methods() != null && route.getPath() != null)
@@ -70,7 +70,7 @@ final class Refusals {
         Answers.error(ctx.response(), code, text);
     }
 
-    /** In the form of the address. */
+    /** Writes an error as JSON or as text, depending on the path. */
     static void say(RoutingContext ctx, int status, String code, String text) {
         HttpServerResponse response = ctx.response();
         if (String.valueOf(ctx.request().path()).startsWith("/v1/")) {

@@ -105,7 +105,7 @@ final class RegistrySite {
                 .ifPresentOrElse(why -> ctx.fail(RegistryError.FORBIDDEN.because(why)), ctx::next);
     }
 
-    /** Only origins that the operator named come this far. */
+    /** Adds the CORS headers. Only configured origins get this far. */
     private static void allowOrigin(RoutingContext ctx) {
         if (!OriginPolicy.isForeign(ctx.request())) {
             ctx.next();
@@ -132,7 +132,7 @@ final class RegistrySite {
         });
     }
 
-    /** Pages of other origins can send forms and plain text without asking first. */
+    /** Checks the content type, as pages of other origins can send forms and plain text without a preflight request. */
     private static void takeBody(RoutingContext ctx) {
         String type = String.valueOf(ctx.request().getHeader(HttpHeaders.CONTENT_TYPE))
                 .toLowerCase(Locale.ROOT);

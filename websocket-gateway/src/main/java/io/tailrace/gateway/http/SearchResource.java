@@ -36,22 +36,22 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * {@code POST /v1/topics/:topic/search}: records that fit, newest or oldest first, found where they are stored. Each answer takes a moment and some MiB
- * at most, says how much is left, and has under {@code rest} what to send to go on.
+ * {@code POST /v1/topics/:topic/search}: finds matching records on the server, newest or oldest first. Each response is limited in time and
+ * size. It reports how much is left, and its field {@code rest} continues the search.
  */
 record SearchResource(Shared shared) {
 
-    /** How long a list may take whose records are rare. */
+    /** The time limit for listing records, which matters if few of them match. */
     private static final long LIST_NS = 10_000_000_000L;
 
-    /** Larger records are sent from where they are. */
+    /** Larger records are sent without a copy. */
     private static final int COPIED_BYTES = 1 << 16;
 
     private static final String PATH = "/v1/topics/:topic/search";
 
     static final String OTHER_KEYS = "the token does not open the keys that the filter asks for";
 
-    /** The places of ten thousand partitions are shorter. */
+    /** Enough for the positions of ten thousand partitions. */
     private static final int MOST_BODY_BYTES = 1 << 20;
 
     void mount(Router router) {
@@ -95,10 +95,11 @@ record SearchResource(Shared shared) {
     }
 
     /**
-     * Answers with records in the order of time, without a client that goes on: it takes longer, and ends early only after some MiB.
+     * Responds with records in time order, for a client that will not continue the search. So it runs longer, and ends early only after some
+     * MiB.
      *
-     * @param asked what the client wants
-     * @param start where the oldest record may be
+     * @param asked the client's request
+     * @param start the earliest position to search
      */
     void list(RoutingContext ctx, TopicImage topic, List<Integer> partitions, SearchWish asked, StartPoint start) {
         Visitor visitor = HttpSite.visitor(ctx);
@@ -154,7 +155,7 @@ record SearchResource(Shared shared) {
         return shared.loop().search().run(topic, plan, scan, wish.limit(), momentNs);
     }
 
-    /** Where Kafka's clients put a key, unless somebody chose otherwise: looked at first. */
+    /** Returns the partition to search first: the one that Kafka's default partitioner chooses for the key. */
     static int preferred(TopicImage topic, Filter filter) {
         ByteBuffer key = filter.key();
         return key == null || topic.partitions().isEmpty()
@@ -163,7 +164,7 @@ record SearchResource(Shared shared) {
                         % topic.partitions().size();
     }
 
-    /** @param counts whether the client may know how many records of others there are */
+    /** @param counts whether the client may see counts that include records of other keys */
     private static Buffer json(LogSearch.Answer answer, List<Match> matches, Set<Integer> absent, boolean counts) {
         Set<Integer> unread = new TreeSet<>(answer.unread());
         unread.addAll(absent);

@@ -26,7 +26,7 @@ final class ShareMembers {
     private final Consumer<ServerFrame> answer;
     private final Map<Long, ShareSubscription> members = new HashMap<>(2);
 
-    /** @param answer takes what is not subject to credit */
+    /** @param answer sends frames that need no credit */
     ShareMembers(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer) {
         this.shared = shared;
         this.writer = writer;
@@ -76,7 +76,7 @@ final class ShareMembers {
                 "the token opens some keys only, and members of a group get records of all keys"));
     }
 
-    /** The visitor has another token: ends all if that opens some keys only. */
+    /** After a token change, ends all memberships if the new token is restricted to some keys. */
     void recheck(Visitor visitor) {
         if (visitor.keys() != null) {
             for (long id : List.copyOf(members.keySet())) {

@@ -11,9 +11,9 @@ import io.vertx.core.internal.ContextInternal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all connections of one event loop use.
+ * The services that all connections of one event loop share.
  *
- * @param inflate for what clients have compressed; null if nothing is to be compressed, in neither direction
+ * @param inflate decompresses client messages; null if compression is off in both directions
  */
 record Shared(
         int nodeId,

@@ -28,10 +28,10 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
-/** One WebSocket among those that are present: the members that it is, and the rooms that it watches. */
+/** The presence state of one WebSocket: its own members, and the rooms that it watches. */
 final class SocketPresence {
 
-    /** Enough that no two of a cluster are the same. */
+    /** Enough to be unique in a cluster. */
     private static final int ID_BYTES = 12;
 
     static final String FULL = "too many subscribers are present; subscribe without presence";
@@ -48,8 +48,8 @@ final class SocketPresence {
     private final String secret;
 
     /**
-     * @param answer takes what is not subject to credit
-     * @param session by which the client is known again at other nodes; empty if it has none
+     * @param answer sends frames that need no credit
+     * @param session identifies the client on other nodes; empty for none
      */
     SocketPresence(Shared shared, SocketWriter writer, Consumer<ServerFrame> answer, String session) {
         this.secret = session.isEmpty() ? UUID.randomUUID().toString() : session;
@@ -59,11 +59,11 @@ final class SocketPresence {
     }
 
     /**
-     * Has others see a subscription.
+     * Adds a subscription to the presence list.
      *
-     * @param filter of the records that it gets
-     * @param data JSON object of the page; fields of the same name in the token count more
-     * @return the id of the member
+     * @param filter the subscription's filter
+     * @param data the page's JSON object; fields of the token override those of the same name
+     * @return the member's id
      */
     String appear(long subscription, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Member member = member(secret, topic, filter, data, visitor);
@@ -72,7 +72,7 @@ final class SocketPresence {
         return member.id();
     }
 
-    /** @param secret known to the client and to this server only: others cannot make the same id of it */
+    /** @param secret known only to the client and this server, so others cannot derive the same id */
     static Member member(String secret, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Room room = new Room(topic.id(), filter.key());
         JsonObject shown = new JsonObject(data);
@@ -127,7 +127,7 @@ final class SocketPresence {
         shared.presence().watch(room, shared.context(), watch);
     }
 
-    /** A room, or why the visitor may not look into it. */
+    /** A room, or the reason why the client may not see it. */
     record Found(@Nullable Room room, ErrorCode error, String text) {}
 
     /** Visitors that may read the records may see the members. */
@@ -161,7 +161,7 @@ final class SocketPresence {
         }
     }
 
-    /** The visitor has another token: ends what that does not open. */
+    /** After a token change, ends the watches that the new token does not allow. */
     void recheck(Visitor visitor) {
         for (Watch watch : List.copyOf(watches.values())) {
             Found found = find(shared, watch.frame.topic(), watch.frame.key(), visitor);
@@ -180,7 +180,7 @@ final class SocketPresence {
         watches.values().forEach(Watch::tell);
     }
 
-    /** @param forGood whether the client has said that it does not come back */
+    /** @param forGood whether the client has announced that it will not reconnect */
     void close(boolean forGood) {
         members.values().forEach(member -> shared.presence().leave(member, forGood));
         members.clear();

@@ -24,7 +24,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The subscriptions of one WebSocket, by themselves or as members of groups; those to share groups are {@link ShareMembers}. */
+/** The plain and consumer-group subscriptions of one WebSocket. {@link ShareMembers} has those of share groups. */
 final class SocketSubscriptions {
 
     private final Shared shared;
@@ -35,19 +35,19 @@ final class SocketSubscriptions {
     private final Map<Long, GroupSubscription> groups = new HashMap<>(2);
     private final Supplier<SocketPresence> presence;
 
-    /** Where some of the subscriptions are members; null while none is. */
+    /** The presence state of the subscriptions that are listed; null while none is. */
     private @Nullable SocketPresence visible;
 
-    /** Those that a token opened; null while there are none. */
+    /** The subscriptions that a token restricts; null while there are none. */
     private @Nullable Map<Long, Limited> limited;
 
-    /** @param shown what the token leaves of the filter */
+    /** @param shown the filter as restricted by the token */
     private record Limited(String topic, Filter wanted, Filter shown) {}
 
     /**
-     * @param binary whether the client takes binary messages
-     * @param answer takes what is not subject to credit
-     * @param presence for those that are to be seen
+     * @param binary whether the client accepts binary messages
+     * @param answer sends frames that need no credit
+     * @param presence for subscriptions that appear in presence lists
      */
     SocketSubscriptions(
             Shared shared,
@@ -70,7 +70,7 @@ final class SocketSubscriptions {
         return hosts.containsKey(id);
     }
 
-    /** Of an id that is free. */
+    /** Opens a subscription. Its id must be free. */
     void open(ClientFrame.Subscribe frame, Visitor visitor) {
         long id = frame.id();
         boolean batches = frame.format() == Format.BATCHES;
@@ -147,7 +147,7 @@ final class SocketSubscriptions {
         return here.appear(id, topic, filter, data, visitor);
     }
 
-    /** The visitor has another token: ends what that does not open in the same way. */
+    /** After a token change, ends the subscriptions that the new token restricts differently. */
     void recheck(Visitor visitor) {
         for (Map.Entry<Long, Limited> one :
                 limited == null ? List.<Map.Entry<Long, Limited>>of() : List.copyOf(limited.entrySet())) {
@@ -167,7 +167,7 @@ final class SocketSubscriptions {
         answer.accept(new ServerFrame.Failed(OptionalLong.of(id), OptionalLong.empty(), code, text));
     }
 
-    /** The client wants it no more; or it has ended by itself, as its topic is gone, or its group will not have it. */
+    /** Removes a subscription, as the client has unsubscribed, its topic was deleted, or its group rejected it. */
     void close(long id) {
         SubscriptionHost host = hosts.remove(id);
         if (host != null) {
@@ -189,7 +189,7 @@ final class SocketSubscriptions {
         }
     }
 
-    /** One that the server has ended may be granted credit that was under way: no error. */
+    /** Adds credit. Credit for a subscription that the server has just ended is ignored. */
     void addCredit(ClientFrame.AddCredit frame) {
         SubscriptionHost host = hosts.get(frame.id());
         if (host != null) {

@@ -24,18 +24,18 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the frames of one WebSocket (RFC 6455, section 5.2) past Vert.x, which would make a promise, a frame object and a flush of each. What
- * is said in one turn of the event loop leaves in one piece, by {@link Departures}. All frames but the closing one go this way, so they keep
- * their order.
+ * Writes the frames of one WebSocket (RFC 6455, section 5.2). It bypasses Vert.x, which would need a promise, a frame object and a flush per
+ * frame. {@link Departures} sends all frames of an event loop turn in one write. All frames except the closing one take this path, so they
+ * keep their order.
  *
- * <p>A server does not mask, so records are copied as they are, from the bytes that all share. A message that is longer than what may wait at a
- * socket goes in fragments, copied as the socket takes them: a large record for a thousand readers is there once, and not a thousand times.
- * What is said in the meantime waits behind it, the records as references to what is shared.
+ * <p>A server does not mask frames, so records are copied unchanged from shared bytes. A message larger than the socket's queue limit goes in
+ * fragments, each copied when the socket can accept it. So a large record for a thousand readers is in memory once. Later messages wait behind
+ * it, with records as references to the shared bytes.
  *
- * <p>Where the client takes it, records go compressed (RFC 7692), the same bytes to all: see {@link Deflate}. What is said about them is short, and
- * goes as it is.
+ * <p>If the client supports it, records are compressed (RFC 7692), once for all receivers: see {@link Deflate}. Other frames are short and
+ * stay uncompressed.
  *
- * <p>Belongs to the event loop of the socket.
+ * <p>Belongs to the socket's event loop.
  */
 final class SocketWriter {
 
@@ -56,17 +56,17 @@ final class SocketWriter {
     private static final int MOST_WAITING = 256 * 1024;
     private static final WriteBufferWaterMark QUEUE = new WriteBufferWaterMark(64 * 1024, MOST_WAITING);
 
-    /** Longest message in one piece. */
+    /** The longest message that is sent unfragmented. */
     static final int WHOLE = MOST_WAITING;
 
     private static final int FRAGMENT = 64 * 1024;
 
-    /** Longest message that leaves with others. */
+    /** The longest message that is combined with others in one write. */
     private static final int GATHERED = 16 * 1024;
 
     private static final byte[] NOTHING = {};
 
-    /** Clients count from 0 or 1, and most have few subscriptions. */
+    /** The number of ids with precomputed heads. Clients count from 0 or 1, and most have few subscriptions. */
     private static final int SHARED_HEADS = 16;
 
     private static final byte[][] JSON_HEADS = firstHeads(false);
@@ -81,34 +81,34 @@ final class SocketWriter {
     private final @Nullable FileDescriptor direct;
     private final Runnable onDrained;
 
-    /** Whether {@link #depart} will be called, with what {@link Departures#at} has for the ticket until then. */
+    /** Whether {@link #depart} is scheduled. Until it runs, {@link Departures#at} has the pending output for the ticket. */
     private boolean departs;
 
     private int ticket;
 
-    /** Whether the channel has something to flush then. */
+    /** Whether the channel needs a flush at the end of the turn. */
     private boolean written;
 
-    /** What is not sent yet of a message in fragments. */
+    /** The unsent part of a fragmented message. */
     private @Nullable ByteBuf rest;
 
-    /** Messages that wait for the end of it; null while there are none. */
+    /** The messages that wait behind a fragmented one; null while there are none. */
     private @Nullable Deque<Message> behind;
 
-    /** What a socket says in one turn, in order. */
+    /** The messages of one socket in one turn, in order. */
     static final class Departure {
         private final SocketWriter writer;
         private @Nullable Message first;
         private @Nullable Message last;
 
-        /** With headers. */
+        /** Their size, including frame headers. */
         private int bytes;
 
         private Departure(SocketWriter writer) {
             this.writer = writer;
         }
 
-        /** The turn is over. */
+        /** Sends the messages at the end of the turn. */
         void run() {
             writer.depart(this);
         }
@@ -138,7 +138,7 @@ final class SocketWriter {
         private final byte[] head;
         private final ByteBuf body;
 
-        /** The one said after this, in the same turn. */
+        /** The next message of the same turn. */
         private @Nullable Message next;
 
         Message(int kind, byte[] head, ByteBuf body) {
@@ -153,9 +153,9 @@ final class SocketWriter {
     }
 
     /**
-     * @param departures of the socket's event loop
-     * @param binary whether records, and what else has such a form, go in binary messages
-     * @param onDrained told when the socket takes bytes again after it did not
+     * @param departures the sender of the socket's event loop
+     * @param binary whether frames that have a binary form, such as records, use it
+     * @param onDrained runs when a full socket accepts bytes again
      */
     SocketWriter(FrameSocket socket, Departures departures, boolean binary, Runnable onDrained) {
         this.socket = socket;
@@ -167,7 +167,7 @@ final class SocketWriter {
         channel.channel().config().setWriteBufferWaterMark(QUEUE);
     }
 
-    /** Whether more would pile up here; {@code onDrained} follows when it would not any longer. */
+    /** Whether further messages would queue up. {@code onDrained} runs when that ends. */
     boolean isFull() {
         return rest != null || !channel.channel().isWritable();
     }
@@ -182,7 +182,7 @@ final class SocketWriter {
         }
     }
 
-    /** What comes before the records of a subscription, in this writer's form; not to be changed, as those with the same id share it. */
+    /** Returns the start of a subscription's data message. Callers must not change it, as subscriptions with the same id share it. */
     byte[] dataHead(long id) {
         byte[][] first = binary ? BINARY_HEADS : JSON_HEADS;
         return id >= 0 && id < first.length ? first[(int) id] : dataHead(binary, id);
@@ -212,17 +212,17 @@ final class SocketWriter {
                 : ("{\"type\":\"data\",\"id\":" + id + ",").getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** How records are to be encoded that are sent here. */
+    /** Returns the view that encodes records for this socket. */
     View view(Filter filter) {
         return new View(binary ? Encoding.BINARY_FRAME : Encoding.JSON_FRAME, filter, socket.takesPacked());
     }
 
-    /** Records: one message in two parts, of which the second is shared with others. */
+    /** Sends records as one message of two parts. The second part is shared with other sockets. */
     void send(byte[] head, Buffer body) {
         send(new Message(binary ? BINARY : TEXT, head, ((BufferInternal) body).getByteBuf()));
     }
 
-    /** As {@link #send(byte[], Buffer)}, both parts of a DEFLATE stream. */
+    /** Like {@link #send(byte[], Buffer)}, where both parts are pieces of a DEFLATE stream. */
     void sendPacked(byte[] head, Buffer body) {
         send(new Message(PACKED | (binary ? BINARY : TEXT), head, ((BufferInternal) body).getByteBuf()));
     }
@@ -250,7 +250,7 @@ final class SocketWriter {
         }
     }
 
-    /** Keeps a message until the turn is over, as a reference to what others get too. */
+    /** Queues a message until the end of the turn, without copying its shared bytes. */
     private void gather(Message message, int length) {
         Departure mine = departure();
         if (mine.bytes + LONGEST_HEADER + length > Departures.ROOM) {
@@ -275,7 +275,7 @@ final class SocketWriter {
         flush();
     }
 
-    /** Sends at once what would leave after this turn: the socket is about to close. */
+    /** Sends the queued messages at once, as the socket is about to close. */
     void hurry() {
         leave();
         flush();
@@ -308,7 +308,7 @@ final class SocketWriter {
         }
     }
 
-    /** As much as the socket takes. */
+    /** Sends as many fragments as the socket accepts. */
     private void sendRest() {
         ByteBuf from = rest;
         while (from != null && channel.channel().isWritable()) {
@@ -333,12 +333,12 @@ final class SocketWriter {
         }
     }
 
-    /** Also between the fragments of a message. */
+    /** Sends a ping, which may go between the fragments of a message. */
     void ping() {
         gather(new Message(PING, NOTHING, Unpooled.EMPTY_BUFFER), 0);
     }
 
-    /** A ping behind all that was sent, which comes back with this number. */
+    /** Sends a ping after all earlier messages. The pong returns this number. */
     void ping(long number) {
         send(new Message(PING, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), Unpooled.EMPTY_BUFFER));
     }
@@ -359,7 +359,7 @@ final class SocketWriter {
         return out;
     }
 
-    /** Behind what was gathered. A socket that fails closes, and its close handler cleans up. */
+    /** Writes a frame after the queued messages. A socket that fails closes, and its close handler cleans up. */
     private void write(ByteBuf frame) {
         leave();
         if (socket.isClosed()) {

@@ -7,16 +7,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What is spoken on a WebSocket (RFC 6455, section 1.9), and where. */
+/** The sub-protocols of a WebSocket (RFC 6455, section 1.9) and their paths. */
 enum SubProtocol {
     JSON("tailrace.v1.json", "/v1/socket"),
     BINARY("tailrace.v1.bin", "/v1/socket"),
     KAFKA("kafka", "/kafka"),
 
-    /** The client wants none of what is spoken there. */
+    /** The client offers none of the sub-protocols of this path. */
     NONE("", ""),
 
-    /** No WebSocket is served there. */
+    /** The path has no WebSocket. */
     NOWHERE("", "");
 
     private final String text;
@@ -35,7 +35,7 @@ enum SubProtocol {
         return path;
     }
 
-    /** Where WebSockets are served. */
+    /** Returns the paths that have WebSockets. */
     static Set<String> paths() {
         return served().stream().map(it -> it.path).collect(Collectors.toSet());
     }
@@ -45,10 +45,10 @@ enum SubProtocol {
     }
 
     /**
-     * The one that the handshake will end with: the first of the client's that is served at all, which has to be served there. A client that
-     * names none is taken to know where it is.
+     * Selects the first of the client's sub-protocols that the server supports; it must belong to this path. A client that names none gets the
+     * path's own.
      *
-     * @param wanted the header, names with commas between them
+     * @param wanted the header's value: names, separated by commas
      */
     static SubProtocol at(@Nullable String path, @Nullable String wanted) {
         List<SubProtocol> there =

@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens subscriptions that begin with the newest records. These are searched for backwards from the end of the log, as it is when the subscription comes; it then continues there, so
- * no record is missing and none comes twice.
+ * Opens subscriptions that begin with the newest records. It searches backwards from the log's end at the time of the subscription. The
+ * subscription continues at that end, so no record is missing or repeated.
  */
 final class SubscriptionStart {
 
-    /** After this time, older records are left out: a key may be rare, or not be there at all. */
+    /** The limits of the backward search. Older records are omitted after the time limit, as a key may be rare or absent. */
     private static final LogSearch.Bounds BOUNDS = new LogSearch.Bounds(TimeUnit.SECONDS.toNanos(3), 1 << 20);
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionStart.class);
@@ -49,7 +49,7 @@ final class SubscriptionStart {
         this.view = view;
     }
 
-    /** Opens a subscription wherever it begins. */
+    /** Opens a subscription with any kind of start. */
     static void open(
             Shared shared, TopicImage topic, List<Integer> partitions, View view, From from, SubscriptionHost host) {
         if (from instanceof From.Last last) {
@@ -59,7 +59,7 @@ final class SubscriptionStart {
         }
     }
 
-    /** Waits for memory as long as the client does. */
+    /** Waits for memory for as long as the subscription stays open. */
     private void open(List<Integer> partitions, int count, SubscriptionHost host) {
         HttpMemory.ofThisProcess()
                 .take(shared.context(), BOUNDS.heapBytes())
@@ -78,7 +78,7 @@ final class SubscriptionStart {
                 });
     }
 
-    /** What committed records there are. Partitions that cannot be read now are left out. */
+    /** Returns the ranges of committed records, omitting partitions that are unavailable. */
     private Future<List<Range>> extent(List<Integer> partitions) {
         List<Range> ranges = new ArrayList<>();
         List<Future<Void>> asked = partitions.stream()
@@ -128,7 +128,7 @@ final class SubscriptionStart {
             starts.put(match.partition(), new StartPoint.At(Position.at(match.offset())));
             Buffer body = match.json();
             if (body != null && !view.showsBatches()) {
-                // Behind the last one of a partition there is nothing for this subscriber up to the end.
+                // After a partition's last match, no record up to the end matches this subscriber.
                 Position next = Position.at(ends.getOrDefault(match.partition(), match.offset() + 1));
                 Position at = Position.at(match.offset());
                 ends.put(match.partition(), match.offset());

@@ -18,8 +18,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * {@code POST /v1/tokens}: makes a token for a page that cannot log in, see {@link Token}. Everybody makes them for himself; for other users who may create
- * tokens for them, as with Kafka's delegation tokens.
+ * {@code POST /v1/tokens}: creates a {@link Token} for a page that cannot log in. Any user may create one for their own name. A token for
+ * another user needs permission, as with Kafka's delegation tokens.
  */
 record TokensResource(Access access) {
 

@@ -16,15 +16,15 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Finds topics for visitors; whoever may not use one learns nothing about it. */
+/** Looks up topics for clients. A client without permission learns nothing about a topic. */
 record TopicFinder(MetadataView metadata) {
 
     private static final short METADATA_VERSION = 12;
 
     /**
-     * A topic, or why there is none for this visitor.
+     * A topic, or the reason why the client gets none.
      *
-     * @param reason if it is not the usual one for the error
+     * @param reason overrides the error's usual text
      */
     record Found(@Nullable TopicImage topic, ErrorCode error, @Nullable String reason) {
 
@@ -91,7 +91,7 @@ record TopicFinder(MetadataView metadata) {
         };
     }
 
-    /** The partitions asked for; all if none were. Null if one of them does not exist. */
+    /** Returns the requested partitions, or all if none was named. Returns null if one of them does not exist. */
     static @Nullable List<Integer> partitions(TopicImage topic, List<Integer> asked) {
         int count = topic.partitions().size();
         if (asked.isEmpty()) {

@@ -11,7 +11,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 
-/** {@code /v1/topics}: the topics that the visitor may know of. */
+/** {@code /v1/topics}: lists the topics that the client may describe. */
 record TopicsResource(Shared shared) {
 
     void mount(Router router) {

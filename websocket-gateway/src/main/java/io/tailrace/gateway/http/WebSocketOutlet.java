@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Output of one subscription on a WebSocket. Records are one message of two parts: the subscription's id, and the records, which are the
- * same bytes for everybody who gets them.
+ * The output of one subscription on a WebSocket. A message with records has two parts: the subscription's id, and the encoded records, which
+ * all receivers share.
  */
 final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
 
@@ -35,8 +35,8 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     private final byte[] head;
 
     /**
-     * @param view how what is delivered was encoded
-     * @param member id of the subscriber in presence lists; empty if it is in none
+     * @param view the encoding of the delivered records
+     * @param member the subscriber's id in presence lists; empty if it is in none
      */
     WebSocketOutlet(SocketWriter writer, long id, Uuid topicId, View view, String member, Runnable onGone) {
         this.member = member;

@@ -42,7 +42,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     private static final long HELLO_MS = 10_000;
 
-    /** Why a socket is closed whose visitor did not say who he is, or cannot be any more. A client comes back with a new token. */
+    /** The close code for a missing or expired login. The client reconnects with a new token. */
     private static final int UNAUTHENTICATED = 4401;
 
     private final FrameSocket socket;
@@ -50,28 +50,28 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private final SocketWriter writer;
     private final Shared shared;
 
-    /** Null until the client subscribes, as all that follows until it is needed: idle connections are to be small. */
+    /** This and the following fields are null until they are needed, to keep idle connections small. */
     private @Nullable SocketSubscriptions subscriptions;
 
     private @Nullable ShareMembers shares;
     private @Nullable SocketPresence presence;
     private @Nullable PublishWindow window;
 
-    /** Of the session that the client has named; null if it has not. */
+    /** Runs the client's publish session; null if it named none. */
     private @Nullable PublishHost publishing;
 
     private Visitor visitor;
 
-    /** Whether the visitor has yet to say who he is. */
+    /** Whether the client has yet to authenticate. */
     private boolean unknown;
 
-    /** What the client has said since a hello whose token is still looked at; null if there is none. */
+    /** The frames received while the token of a hello is being verified; otherwise null. */
     private @Nullable List<Supplier<ClientFrame>> held;
 
-    /** Addresses that the welcome names. */
+    /** The addresses of other nodes, for the welcome frame. */
     private List<String> otherNodes;
 
-    /** That the client has named; empty if it has not. */
+    /** The id of the client's session; empty if it named none. */
     private String session = "";
 
     /** Whether the client has closed the socket and does not come back. */
@@ -82,7 +82,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private long heardMs = System.currentTimeMillis();
     private final long sinceMs = heardMs;
 
-    /** @param unknown whether the first frame has to say who the visitor is, by a token */
+    /** @param unknown whether the first frame must authenticate the client with a token */
     WebSocketSession(
             FrameSocket socket,
             boolean binary,
@@ -263,7 +263,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
             welcome(hello, bearer);
             return;
         }
-        // The keys of a log-in service are fetched.
+        // The identity provider's keys are being fetched.
         holdUntil(bearer.get(), () -> welcome(hello, bearer));
     }
 
@@ -284,10 +284,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         });
     }
 
-    /** The visitor is whom a token names; one that came by a token before stays the same, for longer. False if he is turned away. */
-    private boolean knows(Optional<Future<Visitor>> told) {
-        if (told.isPresent()) {
-            Future<Visitor> bearer = told.get();
+    /** Adopts the identity of a verified token. A later token of the same user extends the login. Returns false if the client is rejected. */
+    private boolean knows(Optional<Future<Visitor>> login) {
+        if (login.isPresent()) {
+            Future<Visitor> bearer = login.get();
             if (bearer.failed()) {
                 turnAway(String.valueOf(bearer.cause().getMessage()));
                 return false;
@@ -339,7 +339,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                 entered.map(PublishSessions.Entered::resumed),
                 visitor.untilMs() == Visitor.FOREVER ? Optional.empty() : Optional.of(visitor.untilMs()),
                 otherNodes));
-        otherNodes = List.of(); // idle connections are to be small
+        otherNodes = List.of(); // keeps idle connections small
         entered.ifPresent(it -> {
             PublishHost host = new PublishHost(it.session(), shared, visitor, this);
             publishing = host;
@@ -361,10 +361,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         });
     }
 
-    /** Whether there can be another subscription, of this id; the client is told if not. */
+    /** Whether a subscription with this id can be added. If not, the client gets an error. */
     private boolean isFree(long id) {
         if (isInUse(id)) {
-            // Says so without an id: that one belongs to the open subscription, which goes on.
+            // The error has no id, as that would refer to the open subscription, which continues.
             answer(new ServerFrame.Failed(
                     OptionalLong.empty(), OptionalLong.empty(), ErrorCode.BAD_FRAME, "id " + id + " is in use"));
             return false;
@@ -445,7 +445,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         }
     }
 
-    /** Of a client that has named no session. */
+    /** Publishes a record of a client without a session. */
     private void publish(TopicImage topic, long seq, NewRecord record) {
         shared.loop().publisher().write(topic, List.of(record)).onSuccess(results -> {
             window().leave(record.bytes());
@@ -460,8 +460,8 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     /**
-     * Answers are not subject to credit. A client that keeps asking and never reads what it is told would have them pile up; it is not heard
-     * any more until it does.
+     * Sends a response. Responses need no credit, so they would pile up for a client that never reads them. The session therefore stops
+     * reading from such a client until it catches up.
      */
     private void answer(ServerFrame frame) {
         if (!socket.isClosed()) {
@@ -496,7 +496,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         } else if (visitor.isOver(nowMs)) {
             turnAway("the token has expired; send hello with a new one before that");
         } else {
-            // If it cannot be written the socket closes, or stays silent until it is closed above.
+            // If the ping cannot be written, the socket closes, or the silence check above closes it.
             writer.ping();
         }
     }

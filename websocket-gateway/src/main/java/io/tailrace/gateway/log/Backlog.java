@@ -28,19 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backlog {
 
-    /** Each holds at most a batch, and what is encoded of it. */
+    /** Maximum concurrent reads. Each holds at most one batch and its encoded form. */
     static final int PARALLEL = 32;
 
-    /** Few, so that there is somebody in line to go along. */
+    /** Kept low, so that readers queue up and can share a read. */
     static final int PARALLEL_OF_ONE_PARTITION = 4;
 
-    /** How far ahead of the first in line somebody may stand to go along, in offsets: about as far as one read comes. */
+    /** How many offsets a reader may be ahead of the first in the queue and still share its read. One read covers about this many. */
     static final long REACH = 20_000;
 
-    /** Answers with records given before other things on this event loop have their turn: each is a write. */
+    /** Results with records that are delivered before other tasks of the event loop run. Each costs a write. */
     private static final int AT_ONCE = 128;
 
-    /** How many answers without records are as much work. They are given soon, or the end of the log is elsewhere when the last one has them. */
+    /** This many empty results cost as much as one with records. They must be delivered quickly, or the log's end moves before the last one. */
     private static final int EMPTY_ONES = 16;
 
     private final Reading reading;
@@ -50,33 +50,33 @@ final class Backlog {
     private int running;
     private boolean awake;
 
-    /** @param later runs a task on this event loop when others have had their turn */
+    /** @param later runs a task on this event loop, after the queued ones */
     Backlog(Reading reading, Executor later) {
         this.reading = reading;
         this.later = later;
     }
 
-    /** Reads for some at once. */
+    /** Performs one read for a group of readers. */
     interface Reading {
 
-        /** Never fails. Those without an outcome did not get their turn; the first always has one, or goes on being the first. */
+        /** Never fails. Readers without an outcome were not served. The first reader gets one, or stays first in the queue. */
         Future<Map<Reader, ReadOutcome<Buffer>>> read(PartitionKey partition, Group group);
     }
 
     /**
-     * Who is read for together.
+     * The readers that share one read.
      *
-     * @param first where the log is to be read
-     * @param readers the first among them; none before it, and those at its place believe in its epoch or in none. All want batches as they are
-     *     stored, or none does
-     * @param latestPerKey whether earlier records of a key are left out; the first is alone then
+     * @param first the reader that determines where the read starts
+     * @param readers all readers, including the first. None is before it, and those at its offset have its epoch or none. Either all want
+     *     stored batches or none does
+     * @param latestPerKey whether earlier records of a key are omitted; the group then has only the first reader
      */
     record Group(Reader first, Set<Reader> readers, boolean latestPerKey) {}
 
     private record Wish(
             Reader reader, boolean latestPerKey, BooleanSupplier wanted, Promise<ReadOutcome<Buffer>> outcome) {}
 
-    /** Who waits for one partition, first come first served. */
+    /** The readers that wait for one partition, in order of arrival. */
     private static final class Line {
         private final PartitionKey partition;
         private Deque<Wish> waiting = new ArrayDeque<>();
@@ -89,7 +89,7 @@ final class Backlog {
     }
 
     /**
-     * @param wanted asked when the turn has come; false gives {@link ReadOutcome.Skipped}
+     * @param wanted is checked before the read starts; false gives {@link ReadOutcome.Skipped}
      * @return never fails
      */
     Future<ReadOutcome<Buffer>> read(
@@ -113,7 +113,7 @@ final class Backlog {
         }
     }
 
-    /** Not at once: others may come in this turn who can go along. */
+    /** Starts reads after this turn, so that readers that arrive during the turn can share them. */
     private void awaken() {
         if (!awake && running < PARALLEL) {
             awake = true;
@@ -155,7 +155,7 @@ final class Backlog {
                 });
     }
 
-    /** Takes the first out of the line, and all who can go along; who does not want to be read for any more is told so. */
+    /** Removes the first reader from the queue, and all that can share its read. Cancelled reads are completed without records. */
     private static List<Wish> take(Line line) {
         List<Wish> along = new ArrayList<>();
         List<Wish> unwanted = new ArrayList<>(0);
@@ -190,7 +190,7 @@ final class Backlog {
                 && !found.chunk().isEmpty();
     }
 
-    /** Some at a time: what they do with it is writing to sockets. */
+    /** Delivers a few results at a time, as each one causes a socket write. */
     private void handOut(Iterator<Wish> along, Map<Reader, ReadOutcome<Buffer>> outcomes, Line line) {
         for (int room = AT_ONCE * EMPTY_ONES; room > 0 && along.hasNext(); ) {
             Wish wish = along.next();

@@ -18,17 +18,17 @@ final class FilterGroup {
 
     private @Nullable TailMember first;
 
-    /** The others, in the order of coming; null while there is none. */
+    /** The further members, in order of arrival; null while there are none. */
     private @Nullable Set<TailMember> more;
 
-    /** Where those joined that joined while a pass was under way that may not know of them; null when there is none. */
+    /** The positions of members that joined during a pass, which may not include them; null if there are none. */
     private @Nullable Map<TailMember, Position> joined;
 
     FilterGroup(boolean isNew) {
         this.joined = isNew ? new HashMap<>(2) : null;
     }
 
-    /** Whether what comes of the pass that is under way is not for them. */
+    /** Whether the running pass does not serve this group. */
     boolean isNew() {
         return joined != null;
     }
@@ -51,7 +51,7 @@ final class FilterGroup {
         }
     }
 
-    /** True if that was the last one. */
+    /** Removes a member. Returns true if it was the last one. */
     boolean remove(TailMember member) {
         if (joined != null) {
             joined.remove(member);
@@ -87,12 +87,12 @@ final class FilterGroup {
         return all;
     }
 
-    /** Up to where a member was given all there is for it, if the others of its view were up to {@code served}. */
+    /** Returns the position up to which a member was served, given that the others of its view were served up to {@code served}. */
     Position served(TailMember member, Position served) {
         return joined == null ? served : joined.getOrDefault(member, served);
     }
 
-    /** The pass is over, and was not for those who joined before {@code next}: they are taken out and returned, with where they stand. */
+    /** Ends a pass. Removes the members that joined before {@code next} and so missed it, and returns them with their positions. */
     Map<TailMember, Position> settle(Position next) {
         Map<TailMember, Position> missed = new HashMap<>();
         if (joined != null) {

@@ -3,9 +3,9 @@ package io.tailrace.gateway.log;
 
 import java.util.concurrent.Executor;
 
-/** Runs tasks on one event loop when others have had their turn. */
+/** Runs tasks on one event loop, after the tasks that are already queued. */
 public interface Later extends Executor {
 
-    /** Runs a task after some time, to the millisecond or so. */
+    /** Runs a task after a delay, with a precision of about a millisecond. */
     void after(long delayNs, Runnable task);
 }

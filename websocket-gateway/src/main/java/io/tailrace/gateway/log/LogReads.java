@@ -40,22 +40,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads of one event loop: committed records only. Those who are behind wait in a {@link Backlog}; those at the end share a
- * {@link Tail}.
+ * Reads committed records for one event loop. Lagging subscribers wait in a {@link Backlog}, and those at the end share a {@link Tail}.
  *
- * <p>Bytes are copied out of files, unpacked and encoded on a worker.
+ * <p>A worker copies the bytes from files, decompresses them and encodes them.
  */
 public final class LogReads {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogReads.class);
 
-    /** What one read for several, or for one who wants little of it, brings at most; the first batch comes whole. */
+    /** Maximum bytes of a shared or filtered read. The first batch is always read whole. */
     private static final int SHARED_BYTES = 256 * 1024;
 
-    /** What one read for the latest of each key looks at: most of it is left out. */
+    /** The size of a read for the latest record of each key, most of which is discarded. */
     private static final int CONFLATED_BYTES = 512 * 1024;
 
-    /** A batch comes whole, and is in memory several times while it is unpacked and encoded. */
+    /** The largest batch that is read. It is read whole, and is in memory several times during decoding and encoding. */
     private static final long MOST_BATCH_BYTES =
             Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16);
 
@@ -67,7 +66,7 @@ public final class LogReads {
     private final WorkerExecutor workers;
     private final Backlog backlog;
 
-    /** @param later runs a task on this event loop when others have had their turn */
+    /** @param later runs a task on this event loop, after the queued ones */
     public LogReads(LogShards logs, MetadataView metadata, WorkerExecutor workers, Executor later) {
         this.logs = logs;
         this.metadata = metadata;
@@ -76,16 +75,16 @@ public final class LogReads {
     }
 
     /**
-     * How a subscriber wants what is read.
+     * How a subscriber wants its records.
      *
-     * @param latestPerKey whether earlier records of a key are left out
+     * @param latestPerKey whether earlier records of a key are omitted
      */
     public record Form(View view, boolean latestPerKey) {}
 
     /**
-     * Reads what is there, without waiting for more.
+     * Reads the available records, without waiting for more.
      *
-     * @param wanted asked when the turn has come; false gives {@link ReadOutcome.Skipped}
+     * @param wanted is checked before the read starts; false gives {@link ReadOutcome.Skipped}
      * @return never fails
      */
     public Future<ReadOutcome<Buffer>> read(
@@ -105,7 +104,7 @@ public final class LogReads {
                 .otherwise(failure -> atItsPlace(group, unavailable(partition, failure)));
     }
 
-    /** What is not shown costs nobody's credit, and little of anything else: the more of it at once, the better. */
+    /** Filtered-out records use no credit and little work, so shared and filtered reads are large. */
     private static int bytesFor(Backlog.Group group) {
         boolean shared =
                 group.readers().size() > 1 || !group.first().view().filter().isAll();
@@ -113,7 +112,7 @@ public final class LogReads {
         return group.latestPerKey() ? CONFLATED_BYTES : shared ? Math.max(SHARED_BYTES, granted) : granted;
     }
 
-    /** An answer about a place in the log, and not about what is there, is for those who stand there. */
+    /** An outcome about a position, without records, applies only to the readers at that position. */
     private static Map<Reader, ReadOutcome<Buffer>> atItsPlace(Backlog.Group group, ReadOutcome<Buffer> outcome) {
         Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
         for (Reader reader : group.readers()) {
@@ -157,7 +156,7 @@ public final class LogReads {
     private static Map<Reader, ReadOutcome<Buffer>> outcomes(
             Backlog.Group group, BacklogDecoder.Pass pass, long visibleEnd) {
         if (pass.next().offset() <= group.first().from().offset()) {
-            // Bytes that hold nothing of what was asked for: no reason to ask again at once.
+            // The bytes contain none of the requested offsets, so an immediate retry would not help.
             return atItsPlace(group, new ReadOutcome.Unavailable<>());
         }
         Map<Reader, ReadOutcome<Buffer>> outcomes = new HashMap<>();
@@ -170,7 +169,7 @@ public final class LogReads {
         return ask(logs, partition, position, gate, deadlineMs, maxBytes);
     }
 
-    /** One read of the log. The result's records are the caller's to release. */
+    /** Reads the log once. The caller must release the result's records. */
     static Future<Read.Result> ask(
             LogShards logs, PartitionKey partition, Position position, ReadGate gate, long deadlineMs, int maxBytes) {
         Read.Part part = new Read.Part(partition, position.offset(), maxBytes, NO_LEADER_EPOCH, position.leaderEpoch());
@@ -217,7 +216,7 @@ public final class LogReads {
         }
     }
 
-    /** What a result without records means; null if it has some. */
+    /** Returns the outcome of a result without records; null if it has records. */
     @Nullable
     ReadOutcome<Buffer> withoutRecords(PartitionKey partition, Read.Result result) {
         if (result.error() == Errors.OFFSET_OUT_OF_RANGE) {
@@ -245,7 +244,7 @@ public final class LogReads {
         return new ReadOutcome.Unavailable<>();
     }
 
-    /** Finds where a start is. Never fails. */
+    /** Resolves a start point to a position. Never fails. */
     public Future<SubscriptionEvent<Buffer>> locate(PartitionKey partition, StartPoint start) {
         return switch (start) {
             case StartPoint.At at -> Future.succeededFuture(located(partition, at.position()));
@@ -267,7 +266,7 @@ public final class LogReads {
                     }
                     return result.offset() >= 0 || timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
                             ? Future.succeededFuture(located(partition, Position.at(Math.max(0, result.offset()))))
-                            : offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP); // nothing as young as that
+                            : offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP); // no record is that new
                 })
                 .otherwise(failure -> notLocated(partition, unavailable(partition, failure)));
     }

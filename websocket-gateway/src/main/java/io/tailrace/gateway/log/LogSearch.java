@@ -29,12 +29,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for records in the logs of a topic. One call takes a moment and returns some MiB at most, with what is left to look through: the client calls again, shows progress, or
- * stops. So a search takes little time and memory of a node, and nothing is kept for clients that do not come back.
+ * Searches the logs of a topic. One call is limited in time and size, and returns the ranges that are left. The client can then call again,
+ * show progress or stop. So a search takes little time and memory, and the node keeps no state between calls.
  */
 public final class LogSearch {
 
-    /** How long a call reads on after its first piece where the client goes on with the rest. */
+    /** How long a call continues after its first piece, for a client that will request the rest. */
     public static final long MOMENT_NS = 250_000_000;
 
     private static final int LEAST_READ_BYTES = 1 << 16;
@@ -43,7 +43,7 @@ public final class LogSearch {
     /** A response ends with the record that reaches this size; a search holds about as much while it runs. */
     private static final long MOST_ANSWER_BYTES = 4 << 20;
 
-    /** More is not read at once, however little of it fits. */
+    /** The maximum size of one piece, however few of its records match. */
     private static final long MOST_PIECE_BYTES = 8 << 20;
 
     /** The heap that one call takes: records found, a read being unpacked and encoded, and the response. */
@@ -58,23 +58,23 @@ public final class LogSearch {
     }
 
     /**
-     * What a call has done.
+     * The result of one call.
      *
      * @param matches all with their JSON
-     * @param rest where to go on; empty if all was looked through
+     * @param rest where to continue; empty if the search is complete
      * @param unread partitions that could not be read
      */
     public record Answer(
             List<Match> matches, List<Range> rest, long records, long bytes, long remaining, Set<Integer> unread) {}
 
     /**
-     * What there is to search.
+     * The ranges to search.
      *
-     * @param unread partitions of which nobody who leads them could say how long they are
+     * @param unread partitions for which no leader reported the offsets
      */
     public record Extent(List<Range> ranges, Set<Integer> unread) {}
 
-    /** All that there is of some partitions now. */
+    /** Returns the current offset ranges of some partitions. */
     public Future<Extent> all(TopicImage topic, List<Integer> partitions) {
         return logs.describe().map(nodes -> {
             Map<PartitionKey, DescribePartitions.Partition> known = new HashMap<>();
@@ -91,7 +91,7 @@ public final class LogSearch {
                 if (found != null) {
                     ranges.add(new Range(partition, found.logStartOffset(), found.highWatermark(), Range.UNKNOWN));
                 } else if (!nodes.containsKey(topic.partitions().get(partition).leader())) {
-                    unread.add(partition); // else nothing was ever written to it
+                    unread.add(partition); // otherwise the partition was never written
                 }
             }
             return new Extent(ranges, unread);
@@ -104,16 +104,20 @@ public final class LogSearch {
         return ours ? topic.partitions().get(partition.partition()).leader() : PartitionImage.NO_LEADER;
     }
 
-    /** Never fails. @param momentNs how long it reads on after its first piece */
+    /**
+     * Runs a search. Never fails.
+     *
+     * @param momentNs how long it continues after its first piece
+     */
     public Future<Answer> run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, long momentNs) {
         return run(topic, plan, scan, wanted, new Bounds(momentNs, MOST_ANSWER_BYTES));
     }
 
     /**
-     * Where a search ends that has not found enough.
+     * The limits of a search that has not found enough matches.
      *
-     * @param momentNs how long it reads on after its first piece
-     * @param answerBytes the response ends with the record that reaches this size; the search takes {@link #heapBytes} meanwhile
+     * @param momentNs how long it continues after its first piece
+     * @param answerBytes the response ends with the record that reaches this size; the search uses {@link #heapBytes} meanwhile
      */
     public record Bounds(long momentNs, long answerBytes) {
 
@@ -138,12 +142,12 @@ public final class LogSearch {
         private long startedNs = System.nanoTime();
         private long records;
 
-        /** Of these records, and of all that was read to see them. */
+        /** The size of the searched records, and the bytes that were read for them. */
         private long recordBytes;
 
         private long bytes;
 
-        /** JSON of the matches in the plan. */
+        /** The size of the JSON of the matches in the plan. */
         private long heldBytes;
 
         Run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, Bounds bounds) {
@@ -152,7 +156,7 @@ public final class LogSearch {
             this.scan = scan;
             this.wanted = wanted;
             this.bounds = bounds;
-            // Something of each partition is there before the first record is certain.
+            // Each partition holds some matches before the first one is certain, so they share the budget.
             this.mostFoundBytes = Math.max(LEAST_READ_BYTES, bounds.answerBytes() / Math.max(1, plan.partitions()));
         }
 
@@ -170,7 +174,7 @@ public final class LogSearch {
             return System.nanoTime() - startedNs > bounds.momentNs();
         }
 
-        /** Moves matches to the response until it is large enough, and reads those again that had no room. */
+        /** Moves matches to the response until it is large enough, and rereads those without JSON. */
         private Future<Answer> fill(List<Match> taken, List<Match> whole, long sizeBytes) {
             long size = sizeBytes;
             for (int i = 0; i < taken.size(); i++) {
@@ -200,7 +204,7 @@ public final class LogSearch {
                     .sum();
         }
 
-        /** Of one piece, which may take several reads. */
+        /** Reads one piece, which may take several log reads. */
         private final class Reading {
             private final Piece piece;
             private final PartitionKey partition;
@@ -219,7 +223,7 @@ public final class LogSearch {
                 this.at = Position.at(piece.from());
             }
 
-            /** Of a single record. */
+            /** Rereads a single record. */
             Reading(Match match) {
                 this(new Piece(match.partition(), match.offset(), match.offset() + 1));
             }
@@ -256,7 +260,7 @@ public final class LogSearch {
                 });
             }
 
-            /** Until the piece is read, or too much of it. */
+            /** Reads until the piece is complete or too large. */
             private Future<Void> read(long held) {
                 if (lost || at.offset() >= piece.until() || isTooLong()) {
                     return Future.succeededFuture();
@@ -270,7 +274,7 @@ public final class LogSearch {
                         .compose(taken -> read(held));
             }
 
-            /** The newest records are at the end of a piece: if that is far away, a shorter one gets there sooner. */
+            /** Whether a shorter piece would be faster. The newest records are at a piece's end, which may be far away. */
             private boolean isTooLong() {
                 if (seenRecords == 0 || piece.until() - piece.from() == 1) {
                     return false;
@@ -279,7 +283,7 @@ public final class LogSearch {
                 return seenBytes * whole > MOST_PIECE_BYTES || foundBytes * whole > mostFoundBytes;
             }
 
-            /** About as much as the piece has left, judged by what was seen so far. */
+            /** Estimates the bytes left in the piece from the records seen so far. */
             private int bytesTo(long until) {
                 long expected = records == 0 ? 0 : (until - at.offset()) * recordBytes / records;
                 return Math.clamp(expected + expected / 8, LEAST_READ_BYTES, MOST_READ_BYTES);
@@ -316,7 +320,7 @@ public final class LogSearch {
                 foundBytes += seen.foundBytes();
                 oldestMs = oldestMs == Range.UNKNOWN ? seen.firstMs() : oldestMs;
                 newestMs = seen.lastMs() == Range.UNKNOWN ? newestMs : seen.lastMs();
-                // What stops a scan lies behind the piece, or holds nothing of it.
+                // If the scan made no progress, the piece has no further records.
                 at = seen.next().offset() > at.offset() ? seen.next() : Position.at(piece.until());
                 return null;
             }

@@ -13,15 +13,15 @@ import java.util.Map;
 public interface LogShards {
 
     /**
-     * Asks the shard of a partition, which must be the only one the request names. The future completes on the context that asked, and fails
-     * only if a shard of this node cannot be reached now; what cannot be had of others is refused with a retriable error.
+     * Sends a request for one partition to its shard. The future completes on the caller's context, and fails only if a local shard is
+     * unreachable. An unreachable remote node gives a retriable error in the reply.
      */
     <R> Future<R> ask(PartitionKey partition, LogRequest<R> request);
 
-    /** What the shards of each node hold; without nodes that cannot be reached now. Likewise. */
+    /** Describes the partitions of every reachable node. Completes on the caller's context. */
     Future<Map<Integer, List<DescribePartitions.Reply>>> describe();
 
-    /** What members of a share group have locked, on all nodes that can be reached now. Likewise. */
+    /** Returns the locks of a share group's members on every reachable node. Completes on the caller's context. */
     default Future<List<ShareCall.PartitionLock>> locks(String shareGroup) {
         return Future.succeededFuture(List.of());
     }

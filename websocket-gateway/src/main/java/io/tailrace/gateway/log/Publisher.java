@@ -23,8 +23,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records, acknowledged when all in-sync replicas have them (acks=all). A key goes to the partition that Kafka's own clients send it
- * to; records without one go round.
+ * Writes records, and acknowledges them when all in-sync replicas have them (acks=all). A key goes to the same partition as with Kafka's
+ * clients. Records without a key are distributed round-robin.
  */
 public final class Publisher {
 
@@ -34,7 +34,7 @@ public final class Publisher {
     private static final long TIMEOUT_MS = 30_000;
     private static final String LOST = "the log cannot be reached now";
 
-    /** A batch is closed when it is that long: well below what topics take by default. */
+    /** The size at which a batch is closed, well below the default limit of topics. */
     private static final long BATCH_BYTES = 256 * 1024;
 
     private final LogShards logs;
@@ -45,10 +45,10 @@ public final class Publisher {
     }
 
     /**
-     * What became of one record.
+     * The result for one record.
      *
      * @param error null if it was written
-     * @param offset or -1
+     * @param offset -1 if there is none
      */
     public record Result(int partition, long offset, @Nullable ErrorCode error, String text) {
 
@@ -83,18 +83,22 @@ public final class Publisher {
         return Future.all(sent).map(done -> List.of(results));
     }
 
-    /** What became of a batch of an idempotent producer. */
+    /** The result for a batch of an idempotent producer. */
     public sealed interface Outcome {
 
-        /** @param offset of the first record, or -1 if it was written before, and is not known any more */
+        /** @param offset the offset of the first record, or -1 for an old duplicate with an unknown offset */
         record Written(long offset) implements Outcome {}
 
         record Refused(ErrorCode error, String text) implements Outcome {}
 
-        /** What should come before it is not there, or the log knows the producer in another state. */
+        /** An earlier batch is missing, or the log has another state for the producer. */
         record OutOfOrder() implements Outcome {}
 
-        /** It may have been written, or not. @param why it may not have been */
+        /**
+         * The batch may or may not have been written.
+         *
+         * @param why the error that caused the doubt
+         */
         record NotKnown(String why) implements Outcome {}
     }
 
@@ -108,7 +112,7 @@ public final class Publisher {
                 .otherwise(lost -> new Outcome.NotKnown(LOST));
     }
 
-    /** Who led a partition and does not any more may have written it before. A topic that is gone is not in the cluster's image either. */
+    /** Leadership errors leave the outcome unknown, as the former leader may have written the batch. The cluster image shows deleted topics. */
     private static Outcome outcome(Append.Result result, String text) {
         return switch (result.error()) {
             case NONE -> new Outcome.Written(result.baseOffset());
@@ -125,7 +129,7 @@ public final class Publisher {
         };
     }
 
-    /** For people; Kafka's own words for some of these are for programmers of clients. */
+    /** Returns an error text for users. Some of Kafka's own texts address client developers. */
     private static String text(TopicImage topic, int partition, Append.Result result) {
         if (result.message() != null) {
             return result.message();
@@ -150,7 +154,11 @@ public final class Publisher {
         return logs.ask(key, append).map(reply -> reply.results().get(0));
     }
 
-    /** Where a record goes that comes by a session: the same way whenever it is sent again. @param seq spreads those without a key */
+    /**
+     * Chooses the partition for a record of a session. A resent record gets the same one.
+     *
+     * @param seq spreads records without a key
+     */
     public static int partition(TopicImage topic, NewRecord record, long seq) {
         if (record.partition() != NewRecord.ANY_PARTITION) {
             return record.partition();
@@ -183,7 +191,7 @@ public final class Publisher {
         return new SimpleRecord(timestampMs, record.key(), record.value(), headers);
     }
 
-    /** Records for one partition, and where in the request they stood. */
+    /** The records for one partition, and their positions in the request. */
     private static final class Batch {
         private final int partition;
         private final List<Integer> places = new ArrayList<>();

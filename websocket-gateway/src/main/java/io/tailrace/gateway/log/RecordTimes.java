@@ -12,14 +12,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 
-/** When records were written, as their batches say. What was asked once is remembered for a while, for it does not change. One event loop. */
+/** Looks up the timestamps of records in their batches. Results are cached for a while, as they do not change. Belongs to one event loop. */
 public final class RecordTimes {
 
     public static final long UNKNOWN = -1;
 
     private static final int REMEMBERED = 10_000;
 
-    /** Of a batch in Kafka's format 2: where the time of its first record is. */
+    /** The position of the first timestamp in a batch of Kafka's format 2. */
     private static final int FIRST_TIMESTAMP = 27;
 
     private record Place(PartitionKey partition, long offset) {}

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 
 /**
- * Hands out what one pass brought, to some members at a time: what else happens on the event loop, Kafka clients among it, does not wait for
+ * Delivers the chunks of one pass to a few members at a time. Other work on the event loop, including Kafka clients, then does not wait for
  * ten thousand writes.
  */
 final class Serving {
@@ -25,14 +25,14 @@ final class Serving {
     private final Executor later;
     private final Iterator<Map.Entry<View, List<Chunk<Buffer>>>> views;
 
-    /** Whose turn it is: members of a cohort, and what they get. */
+    /** The filter group that is being served, with its chunks and members. */
     private FilterGroup cohort = new FilterGroup(false);
 
     private List<Chunk<Buffer>> chunks = List.of();
     private TailMember[] members = NOBODY;
     private int served;
 
-    /** @param cohorts as they change; who joins while this goes on has read up to the end of it */
+    /** @param cohorts the live map; a member that joins during the delivery has already read to the end of this pass */
     Serving(int partition, Map<View, FilterGroup> cohorts, Map<View, List<Chunk<Buffer>>> chunks, Executor later) {
         this.partition = partition;
         this.cohorts = cohorts;

@@ -27,13 +27,13 @@ final class Tail {
     private final Runnable onClose;
     private final Map<View, FilterGroup> groups = new HashMap<>();
 
-    /** Those that appeared during the pass that is under way. */
+    /** The views that were added during the running pass. */
     private final List<View> fresh = new ArrayList<>();
 
-    /** Behind the last pass that was served here. */
+    /** The position after the last pass that this tail served. */
     private Position position = Position.at(0);
 
-    /** The number of that pass, or of the last one before this tail came. */
+    /** The number of that pass, or of the last one before this tail was attached. */
     private long passed;
 
     private boolean serving;
@@ -46,22 +46,22 @@ final class Tail {
         this.onClose = onClose;
     }
 
-    /** To be called once, before anything else; a tail that was not attached is of no use. */
+    /** Attaches the tail to its reader. Call it once, first; if it fails, discard the tail. */
     TailReader.Attached attach(Position at) {
         TailReader.Attached attached = reader.attach(this, at);
         if (attached instanceof TailReader.Attached.At here) {
             position = here.position();
-            passed = here.told();
+            passed = here.skippedPass();
         }
         return attached;
     }
 
-    /** Runs a task on this tail's event loop, behind others; from any thread. */
+    /** Queues a task on this tail's event loop. Any thread may call it. */
     void execute(Runnable task) {
         later.execute(task);
     }
 
-    /** False if the tail is past the position already. */
+    /** Adds a member. Returns false if the tail is already past its position. */
     boolean join(TailMember member, View view, Position at) {
         if (at.offset() < position.offset()) {
             return false;
@@ -92,7 +92,7 @@ final class Tail {
         reader.remove(view);
     }
 
-    /** @param number counts passes */
+    /** @param number the sequence number of the pass */
     void serve(Pass pass, long number) {
         if (closed) {
             reader.served();
@@ -129,7 +129,7 @@ final class Tail {
         missed.forEach((member, at) -> member.onTailMissed(partition, at));
     }
 
-    /** The reader has ended: everybody reads for itself. */
+    /** Closes the tail when its reader has ended. Each member then reads on its own. */
     void end() {
         if (!closed) {
             closed = true;

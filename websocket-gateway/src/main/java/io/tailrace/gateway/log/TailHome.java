@@ -10,22 +10,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop on which {@link TailReader}s live, and what they do together, as a hop from one thread to another costs more than a few records:
- * they read at the same times, so that one turn of a log shard answers all of them, and what these answers bring is unpacked in one piece of work.
+ * The event loop that runs {@link TailReader}s and batches their work, as a thread hop costs more than a few records. The readers read at the
+ * same time, so one turn of a log shard answers all of them. One worker task then decodes all responses.
  *
- * <p>Belongs to the event loop, but for {@link #execute}.
+ * <p>Belongs to the event loop, except for {@link #execute}.
  */
 final class TailHome {
 
-    /**
-     * Least time from one round of reads to the next. The first record after a quiet time comes at once; of a stream, several come together.
-     */
+    /** The minimum time between two rounds of reads. The first record after a quiet time comes at once, and a steady stream comes in batches. */
     private static final long PACE_NS = 2_000_000;
 
-    /** Stored bytes that are unpacked in one piece of work; more is spread over the workers. */
+    /** The stored bytes that one worker task decodes. More are spread over several workers. */
     private static final int TOGETHER_BYTES = 64 * 1024;
 
-    /** Does work that may block, elsewhere; the future completes on the event loop that asked. */
+    /** Runs blocking work on another thread. The future completes on the calling event loop. */
     interface Workers {
 
         Future<?> run(Runnable work);
@@ -37,7 +35,7 @@ final class TailHome {
     private List<Runnable> due = new ArrayList<>();
     private List<Job> jobs = new ArrayList<>();
 
-    /** Of {@code System.nanoTime}. */
+    /** The time of the last round, from {@code System.nanoTime}. */
     private long roundNs = System.nanoTime() - PACE_NS;
 
     private boolean waiting;
@@ -52,7 +50,7 @@ final class TailHome {
         return logs;
     }
 
-    /** Runs a task here, behind others; from any thread. */
+    /** Queues a task on this event loop. Any thread may call it. */
     void execute(Runnable task) {
         later.execute(task);
     }
@@ -79,7 +77,7 @@ final class TailHome {
         mine.forEach(Runnable::run);
     }
 
-    /** One unpacking. What it came to is set on a worker and told here. */
+    /** One decoding task. A worker sets its result, and this event loop delivers it. */
     private static final class Job {
         private final Supplier<Pass> work;
         private final int sizeBytes;
@@ -92,7 +90,7 @@ final class TailHome {
             this.sizeBytes = sizeBytes;
         }
 
-        /** What goes wrong is this job's, and the others go on. */
+        /** Runs the job. Its failure does not affect the other jobs. */
         void run() {
             try {
                 pass = work.get();
@@ -112,7 +110,11 @@ final class TailHome {
         }
     }
 
-    /** Does work on a worker, together with what else is asked for in this turn. @param sizeBytes how much there is to unpack */
+    /**
+     * Runs work on a worker, together with the other work of this turn.
+     *
+     * @param sizeBytes the stored bytes to decode
+     */
     Future<Pass> unpack(Supplier<Pass> work, int sizeBytes) {
         Job job = new Job(work, sizeBytes);
         jobs.add(job);

@@ -5,19 +5,19 @@ import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Position;
 import io.vertx.core.buffer.Buffer;
 
-/** One that is served by a shared read. */
+/** A subscriber that receives records from a shared read. */
 public interface TailMember {
 
     /**
-     * New records that the member's view shows. There were none between the last ones, or where it joined, and these. The member itself finds
-     * out whether it has some of them already, and leaves if so.
+     * Delivers new records that match the member's view. No matching record lies between these and the previous chunk, or the position where
+     * it joined. The member must check whether it already has some of them, and leave if so.
      */
     void onTail(int partition, Chunk<Buffer> chunk);
 
     /**
-     * The shared read serves this member no more, and has forgotten it.
+     * The shared read has dropped this member.
      *
-     * @param served the member was given all that is for it before this
+     * @param served the member has received all its records before this position
      */
     void onTailMissed(int partition, Position served);
 }

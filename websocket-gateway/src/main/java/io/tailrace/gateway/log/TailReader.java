@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TailReader {
 
-    /** What one shared read brings at most; the first batch comes whole. */
+    /** Maximum bytes of one shared read. The first batch is always read whole. */
     private static final int READ_BYTES = 256 * 1024;
 
     private static final long WAIT_MS = 30_000;
@@ -50,7 +50,7 @@ final class TailReader {
     private final Runnable onClose;
     private final Interests interests = new Interests();
 
-    /** Guarded by this, as all that follows but for {@code unserved} and what is the home's. */
+    /** This lock guards this field and the following ones, except {@code unserved} and those that belong to the home event loop. */
     private final List<Tail> tails = new ArrayList<>();
 
     private @Nullable Position position;
@@ -58,21 +58,21 @@ final class TailReader {
     /** The number of the newest pass that has begun; 0 if none has. */
     private long begun;
 
-    /** The number of the newest pass that was given to the tails of its time. */
-    private long told;
+    /** The number of the newest pass that was handed to the tails. */
+    private long handedOut;
 
-    /** Whether the newest pass is not yet served by all. */
+    /** Whether some tail has yet to serve the newest pass. */
     private boolean passing;
 
     private boolean closed;
 
-    /** Tails that have to serve a pass, and one for the pace. */
+    /** The tails that have yet to serve the pass, plus one for the minimum time between reads. */
     private final AtomicInteger unserved = new AtomicInteger();
 
-    /** Of the home. */
+    /** Belongs to the home event loop. */
     private ReadGate gate = new ReadGate(1);
 
-    /** Of the home: whether a read waits for records. */
+    /** Whether a read waits for records. Belongs to the home event loop. */
     private boolean reading;
 
     TailReader(TailHome home, PartitionKey partition, Runnable onClose) {
@@ -81,25 +81,29 @@ final class TailReader {
         this.onClose = onClose;
     }
 
-    /** How attaching ended. */
+    /** The result of attaching a tail. */
     sealed interface Attached {
 
         /**
-         * The tail is told every pass from here on.
+         * The tail receives every pass from now on.
          *
          * @param position where the next pass begins
-         * @param told the number of the last pass that is not told to it
+         * @param skippedPass the number of the last pass that the tail does not receive
          */
-        record At(Position position, long told) implements Attached {}
+        record At(Position position, long skippedPass) implements Attached {}
 
-        /** The end is elsewhere by now. */
+        /** The reader is already past the position. */
         record Past() implements Attached {}
 
-        /** This reader reads no more. */
+        /** The reader is closed. */
         record Closed() implements Attached {}
     }
 
-    /** Has a tail told of what comes; the first one says where reading begins. @param at where its first member stands */
+    /**
+     * Attaches a tail. The first tail determines where reading begins.
+     *
+     * @param at the position of the tail's first member
+     */
     synchronized Attached attach(Tail tail, Position at) {
         if (closed) {
             return new Attached.Closed();
@@ -113,10 +117,10 @@ final class TailReader {
             return new Attached.Past();
         }
         tails.add(tail);
-        return new Attached.At(here, told);
+        return new Attached.At(here, handedOut);
     }
 
-    /** Tells a tail no more. With the last one, reading ends. */
+    /** Detaches a tail. Reading ends with the last one. */
     void detach(Tail tail) {
         boolean last;
         synchronized (this) {
@@ -130,14 +134,14 @@ final class TailReader {
         }
     }
 
-    /** The waiting read is answered with nothing; a shard that cannot be reached has answered it already. */
+    /** Ends the waiting read with an empty result. If the shard is unreachable, the read has already ended. */
     private void release() {
         if (reading) {
             home.logs().ask(partition, new ReleaseRead(gate)).onFailure(gone -> {});
         }
     }
 
-    /** Looks for a view, once for each tail. @return the number of the pass that goes on and is not for it; 0 if none does */
+    /** Adds a view, once for each tail. Returns the number of a running pass that does not include it, or 0. */
     synchronized long add(View view) {
         interests.add(view);
         return passing ? begun : 0;
@@ -147,7 +151,7 @@ final class TailReader {
         interests.remove(view);
     }
 
-    /** A pass begins; @return where, or null if nobody is there any more */
+    /** Begins a pass. Returns its position, or null if the reader is closed. */
     private synchronized @Nullable Position begin() {
         if (closed) {
             return null;
@@ -157,12 +161,12 @@ final class TailReader {
         return position;
     }
 
-    /** Those a pass is for, which is all there are now, and its number. */
+    /** A pass's number, and the tails that receive it: all that are attached now. */
     private record Telling(List<Tail> tails, long number) {}
 
     private synchronized Telling tell(Pass pass) {
         position = pass.next();
-        told = begun;
+        handedOut = begun;
         unserved.set(tails.size() + 1);
         return new Telling(List.copyOf(tails), begun);
     }
@@ -171,7 +175,7 @@ final class TailReader {
         passing = false;
     }
 
-    /** Where to read on; null if nobody is there any more. */
+    /** Returns the position of the next read, or null if the reader is closed. */
     private synchronized @Nullable Position place() {
         return closed ? null : position;
     }
@@ -194,7 +198,7 @@ final class TailReader {
         end();
     }
 
-    /** What only a reader of its own can cope with ends this one. */
+    /** Handles a read's result. An error or a divergence ends this reader, as only each member's own read can handle it. */
     private void found(Read.Result result) {
         reading = false;
         boolean bad = result.error() != Errors.NONE || result.diverging() != null;
@@ -217,7 +221,7 @@ final class TailReader {
 
     private void unpacked(Position at, Pass pass) {
         if (pass.next().offset() <= at.offset()) {
-            end(); // it does not get on; readers of their own try less often
+            end(); // no progress; the members' own reads retry with a back-off
             return;
         }
         Telling telling = tell(pass);
@@ -233,7 +237,7 @@ final class TailReader {
         }
     }
 
-    /** Has every member of every tail read for itself. */
+    /** Closes the reader, so that every member of every tail reads on its own. */
     private void end() {
         List<Tail> all;
         synchronized (this) {

@@ -7,24 +7,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The shared reads of a node: one for each partition that somebody waits at the end of, on whatever event loop. Safe from any thread. */
+/** The shared reads of a node: one for each partition that has subscribers at its end, on any event loop. Thread-safe. */
 public final class TailReaders {
 
     private final List<TailHome> homes = new CopyOnWriteArrayList<>();
     private final ConcurrentMap<PartitionKey, TailReader> readers = new ConcurrentHashMap<>();
     private final int shards;
 
-    /** @param shards how many threads of the node have logs */
+    /** @param shards the number of log shards on the node */
     public TailReaders(int shards) {
         this.shards = shards;
     }
 
-    /** Readers may live there from now on. */
+    /** Registers an event loop that can run readers. */
     void open(TailHome home) {
         homes.add(home);
     }
 
-    /** To be called with a home open. Partitions of one log shard share a home, so that what a turn of the shard answers is taken in one turn. */
+    /** Returns a partition's reader; a home must be open. Partitions of one log shard share a home, so one turn handles all replies of that shard. */
     TailReader of(PartitionKey partition) {
         return readers.computeIfAbsent(partition, this::make);
     }

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Those of one event loop that wait at the ends of partitions. */
+/** The {@link Tail}s of one event loop, by partition. */
 public final class Tails {
 
     private final TailReaders readers;
@@ -18,8 +18,8 @@ public final class Tails {
     private final Map<PartitionKey, Tail> tails = new HashMap<>();
 
     /**
-     * @param readers of the node; some of them may live on this event loop
-     * @param workers where they unpack
+     * @param readers the node's readers, some of which may run on this event loop
+     * @param workers the threads that decode records
      */
     public Tails(TailReaders readers, LogShards logs, WorkerExecutor workers, Later later) {
         this(readers, new TailHome(logs, work -> onWorker(workers, work), later), later);
@@ -40,7 +40,7 @@ public final class Tails {
                 false);
     }
 
-    /** Serves the member from this position on; false if the end is elsewhere by now, and the member must read for itself. */
+    /** Serves a member from this position on. Returns false if the shared read is already past it, so that the member must read on its own. */
     public boolean join(TailMember member, PartitionKey partition, View view, Position at) {
         Tail tail = tails.get(partition);
         if (tail == null) {
@@ -60,7 +60,7 @@ public final class Tails {
                 case TailReader.Attached.Past past -> {
                     return null;
                 }
-                case TailReader.Attached.Closed gone -> {} // and forgotten in a moment, if not already
+                case TailReader.Attached.Closed gone -> {} // the reader is being removed, or already is
             }
         }
     }

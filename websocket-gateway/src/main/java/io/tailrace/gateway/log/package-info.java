@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The log as the gateway uses it: reads for one subscriber, the read that all at the end share, and writes. Start reading at {@link
- * io.tailrace.gateway.log.Tail}.
+ * The gateway's access to the log: reads for lagging subscribers, the shared read at the end of a partition, and writes. Start reading at
+ * {@link io.tailrace.gateway.log.Tail}.
  *
- * <p>Objects belong to the event loop that made them. Files are read and records decoded on workers.
+ * <p>Objects belong to the event loop that created them. Workers read files and decode records.
  */
 @NullMarked
 package io.tailrace.gateway.log;

@@ -34,7 +34,7 @@ final class Attendance {
         }
     }
 
-    /** A member is at a node. One that is known keeps its place and its time; the newest data count. */
+    /** Adds a member at a node. A known member keeps its place and arrival time, and gets the new data. */
     void add(int node, Member member) {
         Seat seat = seats.get(member.id());
         if (seat == null) {
@@ -57,7 +57,7 @@ final class Attendance {
         atNode.computeIfAbsent(node, it -> new LinkedHashSet<>()).add(member.id());
     }
 
-    /** A member is not at a node any more. It leaves if it is at no other. */
+    /** Removes a member from a node. It leaves its room if it is at no other node. */
     void remove(int node, String id) {
         Set<String> here = atNode.get(node);
         Seat seat = seats.get(id);
@@ -105,14 +105,14 @@ final class Attendance {
         return seat == null ? null : seat.member;
     }
 
-    /** Rooms that have changed since this was asked last. */
+    /** Returns the rooms that have changed since the last call. */
     List<Room> takeChanged() {
         List<Room> taken = List.copyOf(changed);
         changed.clear();
         return taken;
     }
 
-    /** @param most members in the list */
+    /** @param most the maximum number of members in the list */
     MemberList list(Room room, int most) {
         Map<String, Seat> members = rooms.getOrDefault(room, Map.of());
         List<Member> first = new ArrayList<>(Math.min(most, members.size()));
@@ -126,7 +126,7 @@ final class Attendance {
         return seats.isEmpty();
     }
 
-    /** About what all members take. */
+    /** Returns the estimated heap of all members. */
     long heapBytes() {
         return heapBytes;
     }

@@ -2,24 +2,24 @@
 package io.tailrace.gateway.presence;
 
 /**
- * A subscriber that others see.
+ * A subscriber that other subscribers can see.
  *
- * @param id the same for a client that comes back within seconds, at whatever node
- * @param room of the topic, or of the only key that it is subscribed to
+ * @param id stays the same if the client reconnects within seconds, to any node
+ * @param room the room of the topic, or of the only key that it subscribed to
  * @param user empty if it did not log in
- * @param name that the client has chosen for itself; empty if it has not
- * @param data JSON object
+ * @param name the name that the client chose for itself; empty for none
+ * @param data a JSON object
  */
 public record Member(String id, Room room, String user, String name, String data, long sinceMs) {
 
-    /** Of the objects around the texts. */
+    /** The heap of a member's objects, without their texts. */
     private static final int AROUND_BYTES = 500;
 
     Member since(long earlierMs) {
         return new Member(id, room, user, name, data, earlierMs);
     }
 
-    /** About what it takes in memory. */
+    /** Returns the estimated heap size. */
     int heapBytes() {
         return AROUND_BYTES
                 + id.length()

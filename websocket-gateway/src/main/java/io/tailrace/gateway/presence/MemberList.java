@@ -8,10 +8,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The members of a room at a moment: the first ones in order of coming, and how many others there are. Immutable. */
+/** A snapshot of a room: its first members in order of arrival, and the number of others. Immutable. */
 public final class MemberList {
 
-    /** Members in a list for a page. */
+    /** The maximum number of members in a list for a page. */
     public static final int LISTED = 250;
 
     public static final MemberList EMPTY = new MemberList(List.of(), 0);
@@ -19,7 +19,7 @@ public final class MemberList {
     private final List<Member> members;
     private final int more;
 
-    /** Most watchers of a room ask for the changes since the same moment. */
+    /** The last computed changes, as most watchers of a room have the same earlier list. */
     private volatile @Nullable Changes last;
 
     MemberList(List<Member> members, int more) {
@@ -28,9 +28,9 @@ public final class MemberList {
     }
 
     /**
-     * What makes one list of another. Members that changed are among those that joined.
+     * The difference between two lists. Changed members count as joined.
      *
-     * @param left ids
+     * @param left member ids
      */
     public record Changes(MemberList before, List<Member> joined, List<String> left) {
 
@@ -48,7 +48,7 @@ public final class MemberList {
         return more;
     }
 
-    /** The way from an earlier list to this one. */
+    /** Returns the changes from an earlier list to this one. */
     public Changes since(MemberList before) {
         Changes known = last;
         if (known != null && known.before == before) {

@@ -13,10 +13,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What one other node still has to learn of the members here. One message is under way at a time. One event loop. */
+/** Sends the changes of this node's members to one other node, one message at a time. Belongs to one event loop. */
 final class PeerLink {
 
-    /** In one message: half a MiB at most, mostly far less. */
+    /** Maximum members per message: at most half a MiB, and usually far less. */
     private static final int AT_ONCE = 200;
 
     private final Function<String, @Nullable Member> members;
@@ -28,9 +28,9 @@ final class PeerLink {
     private boolean busy;
 
     /**
-     * @param members by id; null for those that have left
-     * @param all ids of the members here
-     * @param ask sends a message; the answer is false if the other node needs all members again
+     * @param members looks up a member by id; returns null if it has left
+     * @param all the ids of this node's members
+     * @param ask sends a message; the reply is false if the other node needs all members again
      */
     PeerLink(
             Function<String, @Nullable Member> members,
@@ -49,7 +49,7 @@ final class PeerLink {
         }
     }
 
-    /** Says that this node is there; begins anew if that is needed. */
+    /** Sends a heartbeat, and resends all members if necessary. */
     void beat() {
         if (!busy) {
             if (run.isEmpty()) {
@@ -99,7 +99,7 @@ final class PeerLink {
             run = "";
             changed.clear();
             if (answer.succeeded()) {
-                beat(); // the other node has forgotten this one; if it cannot be reached, the next beat will do
+                beat(); // the other node has lost this one's state; if it is unreachable, the next heartbeat retries
             }
         });
     }

@@ -9,14 +9,14 @@ import java.util.HashSet;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
-/** Takes what another node says of its members, see {@link PeerLink}. One event loop. */
+/** Applies the member changes that another node's {@link PeerLink} sends. Belongs to one event loop. */
 final class PeerMembers {
 
     private final Attendance attendance;
     private final int node;
     private String run = "";
 
-    /** Members of a run before, which leave if the node does not name them again. */
+    /** The members from before a full resend. They leave unless the node sends them again. */
     private Set<String> before = new HashSet<>();
 
     private long heardMs;
@@ -59,7 +59,7 @@ final class PeerMembers {
                 told.getLong("since"));
     }
 
-    /** False if the message continues a run of which the beginning is missing here. */
+    /** Applies a message. Returns false if it continues a run that began with a message that this node missed. */
     boolean hear(JsonObject told, long nowMs) {
         heardMs = nowMs;
         if (told.getBoolean("begins")) {

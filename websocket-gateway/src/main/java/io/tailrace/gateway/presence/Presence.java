@@ -34,18 +34,18 @@ public final class Presence implements Shareable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Presence.class);
 
-    /** How long a member stays after its connection broke or its node ended: most come back. */
+    /** How long a member stays listed after its connection or its node has failed, as most reconnect. */
     static final long GRACE_MS = 5_000;
 
-    /** How often a node with members makes itself heard, and tries again what failed. */
+    /** How often a node with members sends a heartbeat and retries failed messages. */
     private static final long BEAT_MS = 5_000;
 
-    /** After this silence of a node that counts as alive, its members leave. */
+    /** The members of a node leave after this time without a message, even if the node counts as alive. */
     private static final long SILENCE_MS = 3 * BEAT_MS + 1_000;
 
     private static final long ANSWER_MS = 5_000;
 
-    /** Changes wait for others, the longer the more clients watch the room. */
+    /** Changes are batched for this long, and for longer in rooms with many watchers. */
     private static final long PACE_MS = 100;
 
     private static final long SLOW_PACE_MS = 1_000;
@@ -78,7 +78,7 @@ public final class Presence implements Shareable {
     private static final class Own {
         private int times;
 
-        /** Counts its departures: only the last one ends the grace. */
+        /** Counts its departures, so that only the grace period of the last one removes it. */
         private int left;
     }
 
@@ -110,7 +110,7 @@ public final class Presence implements Shareable {
         });
     }
 
-    /** The one of this node. */
+    /** Returns this node's instance. */
     public static Presence of(Vertx vertx, int nodeId, MetadataView metadata) {
         return vertx.sharedData()
                 .<Integer, Presence>getLocalMap("tailrace.presence")
@@ -122,7 +122,7 @@ public final class Presence implements Shareable {
         return heapBytes > MOST_HEAP_BYTES;
     }
 
-    /** To be followed by {@link #leave}, as often as it was called for an id. */
+    /** Adds a member. Each call needs a matching {@link #leave}. */
     public void enter(Member member) {
         context.runOnContext(here -> {
             own.computeIfAbsent(member.id(), id -> new Own()).times++;
@@ -131,7 +131,7 @@ public final class Presence implements Shareable {
         });
     }
 
-    /** @param forGood whether the client has said that it leaves; else it may come back */
+    /** @param forGood whether the client has announced that it leaves; otherwise it may reconnect */
     public void leave(String id, boolean forGood) {
         context.runOnContext(here -> {
             Own it = own.get(id);
@@ -154,7 +154,11 @@ public final class Presence implements Shareable {
         }
     }
 
-    /** The members of a room now. @param most members in the list */
+    /**
+     * Returns the current members of a room.
+     *
+     * @param most the maximum number of members in the list
+     */
     public Future<MemberList> list(Room room, int most) {
         Promise<MemberList> answer =
                 ((VertxInternal) vertx).getOrCreateContext().promise();
@@ -243,7 +247,7 @@ public final class Presence implements Shareable {
         return broker == null || broker.fenced();
     }
 
-    /** The cluster has changed. */
+    /** Handles a change of the cluster's nodes. */
     private void look() {
         if (!attendance.isEmpty()) {
             meetPeers();
@@ -266,7 +270,7 @@ public final class Presence implements Shareable {
         publish();
     }
 
-    /** Has a link to each node that is there. One that was away gets all members when it is back. */
+    /** Keeps a link to each live node. A node that returns gets all members again. */
     private void meetPeers() {
         links.keySet().removeIf(this::isAway);
         if (!own.isEmpty()) {

@@ -6,9 +6,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where subscribers meet.
+ * The scope of a presence list: a topic, or one key of it.
  *
- * @param key null for the whole topic: the subscribers to any of its keys, and those to all
+ * @param key null for the whole topic, which includes the subscribers of all its keys
  */
 public record Room(Uuid topicId, @Nullable ByteBuffer key) {
 

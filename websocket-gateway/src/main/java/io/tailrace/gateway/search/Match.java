@@ -5,15 +5,16 @@ import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that was found.
+ * A record that a search found.
  *
- * @param timestampMs its place in the order of the search
- * @param bytes of key, value and headers
- * @param json the record as JSON, or in the form that a subscriber wants; null if it is to be read again before it is sent, since others fill the memory of the search
+ * @param timestampMs its sort key in the search
+ * @param bytes the size of key, value and headers
+ * @param json the record as JSON, or in a subscriber's format; null if the search's memory was full, so that it must be read again before it
+ *     is sent
  */
 public record Match(int partition, long offset, long timestampMs, long bytes, @Nullable Buffer json) {
 
-    /** Where the size of the record does not matter. */
+    /** A match without a size. */
     public Match(int partition, long offset, long timestampMs, @Nullable Buffer json) {
         this(partition, offset, timestampMs, 0, json);
     }

@@ -2,17 +2,17 @@
 package io.tailrace.gateway.search;
 
 /**
- * What of a partition has not been looked through.
+ * The part of a partition that has not been searched yet.
  *
- * @param from first offset
- * @param until behind the last offset
- * @param edgeMs time of the records next to it that were looked at last; {@link #UNKNOWN} if none were
+ * @param from the first offset
+ * @param until the offset after the last one
+ * @param edgeMs the timestamp of the adjacent records that were searched last; {@link #UNKNOWN} if none were
  */
 public record Range(int partition, long from, long until, long edgeMs) {
 
     public static final long UNKNOWN = -1;
 
-    /** What of it is at this offset or behind. */
+    /** Returns the part at or after this offset. */
     public Range since(long offset) {
         return new Range(partition, Math.max(from, offset), until, edgeMs);
     }

@@ -9,16 +9,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Looks through several partitions so that what is found comes in the order of time: newest first or oldest first. It always asks for a piece of the partition that may
- * hold the next record, and hands a match out when no other partition can have one before it. Times within a partition mostly grow; where they do not, the order is that of the pieces.
+ * Plans a search of several partitions so that matches come in time order, newest or oldest first. It always reads from the partition that may
+ * hold the next record. It releases a match when no other partition can have one before it. Where timestamps within a partition are out of
+ * order, matches come in the order of the reads.
  *
- * <p>A search goes on in another request with the {@link #rest()}: nothing of it is kept between the two.
+ * <p>Another request continues the search with {@link #rest()}. The server keeps no state in between.
  */
 public final class SearchPlan {
 
     private static final int LONGEST_PIECE = 1 << 16;
 
-    /** A piece that had less was too short to be worth a read, one that had more took too long. */
+    /** A piece below the first size is too short to be worth a read. One above the second takes too long. */
     private static final int FEW_BYTES = 1 << 19;
 
     private static final int MANY_BYTES = 1 << 21;
@@ -34,15 +35,15 @@ public final class SearchPlan {
     public record Piece(int partition, long from, long until) {}
 
     /**
-     * @param wanted how many matches are wanted: where each record is one, no more is read
-     * @param preferred a partition that is looked through before all others, as the key that is searched for is most likely there; -1 if there is none
+     * @param wanted the number of matches; if every record matches, no more are read
+     * @param preferred a partition to search first, as it most likely has the key; -1 for none
      */
     public SearchPlan(boolean newestFirst, List<Range> open, int wanted, int preferred) {
         this.newestFirst = newestFirst;
         this.preferred = preferred;
         this.order = order(newestFirst, preferred);
         open.stream().filter(range -> range.length() > 0).forEach(range -> ranges.put(range.partition(), range));
-        // Each has about its part of them, unless one has most.
+        // Each partition gets an equal share of the matches, unless one is preferred.
         this.piece = ranges.containsKey(preferred) ? wanted : 1 + wanted / Math.max(1, ranges.size());
     }
 
@@ -50,12 +51,12 @@ public final class SearchPlan {
         return newestFirst;
     }
 
-    /** How many partitions have something left to look through. */
+    /** Returns the number of partitions that are not fully searched. */
     public int partitions() {
         return ranges.size();
     }
 
-    /** The piece to read now; empty if all was looked through, or if enough was found. */
+    /** Returns the next piece to read; empty if the search is complete or has enough matches. */
     public Optional<Piece> next(int wanted) {
         return certain() >= wanted ? Optional.empty() : foremost().map(this::piece);
     }
@@ -68,7 +69,7 @@ public final class SearchPlan {
     }
 
     /**
-     * A piece was looked through, or the beginning of one if the oldest come first.
+     * Records that a piece was searched, or its first part if the oldest records come first.
      *
      * @param edgeMs the time of its oldest record if the newest come first, else of its newest; {@link Range#UNKNOWN} if it had none
      */
@@ -97,10 +98,11 @@ public final class SearchPlan {
     }
 
     /**
-     * Adds matches with times that never go back within their partition: so they are taken in the order of offsets, and what is left of a partition is one range.
+     * Adds matches with timestamps that are made monotonic within their partition. So they are taken in offset order, and the rest of a
+     * partition stays one range.
      *
-     * @param besideMs the time of the records next to them that were looked at before
-     * @return the time of the last of them in the order of this search
+     * @param besideMs the timestamp of the adjacent records that were searched before
+     * @return the timestamp of the last match in search order
      */
     private long addInOrder(List<Match> matches, long besideMs) {
         long edge = besideMs;
@@ -117,18 +119,22 @@ public final class SearchPlan {
         return one == Range.UNKNOWN ? other : newestFirst ? Math.min(one, other) : Math.max(one, other);
     }
 
-    /** A piece holds more than should be read at once: the next ones are shorter, until there is little in them. @param records that would do */
+    /**
+     * Shortens the following pieces after one was too large. They grow again when they hold little.
+     *
+     * @param records a suitable number of records
+     */
     public void shorten(Piece tooLong, long records) {
         long half = (tooLong.until() - tooLong.from()) / 2;
         piece = (int) Math.max(1, Math.min(records, half));
     }
 
-    /** The partition has no leader, or has lost what was asked for: it is left out. */
+    /** Omits a partition that has no leader or no longer has the requested offsets. */
     public void skip(int partition) {
         ranges.remove(partition);
     }
 
-    /** Takes matches out, in order, as many as are wanted and certain. */
+    /** Removes and returns up to {@code wanted} matches with a final place in the order. */
     public List<Match> take(int wanted) {
         List<Match> first = found.subList(0, Math.min(wanted, certain()));
         List<Match> taken = List.copyOf(first);
@@ -136,12 +142,12 @@ public final class SearchPlan {
         return taken;
     }
 
-    /** Takes matches back that were taken and are not to be handed out now. */
+    /** Returns taken matches to the plan. */
     public void giveBack(List<Match> matches) {
         found.addAll(matches);
     }
 
-    /** Sorts what was found; returns how many nothing can come before any more. What the preferred partition has comes before all else. */
+    /** Sorts the matches, and returns how many have a final place in the order. Those of the preferred partition come first. */
     private int certain() {
         found.sort(order);
         Optional<Range> next = foremost();
@@ -165,7 +171,7 @@ public final class SearchPlan {
                 .thenComparing(newestFirst ? oldest.reversed() : oldest);
     }
 
-    /** The partition that may have the next record: one of which nothing is known yet, or whose edge is the furthest behind. */
+    /** Returns the range to read next: the preferred one, then any that was not read yet, then the one that is furthest behind in time. */
     private Optional<Range> foremost() {
         Range first = ranges.get(preferred);
         if (first != null) {
@@ -178,12 +184,12 @@ public final class SearchPlan {
                         .max(Comparator.comparingLong(range -> newestFirst ? range.edgeMs() : -range.edgeMs())));
     }
 
-    /** How many offsets are left to look at. */
+    /** Returns the number of offsets that are left to search. */
     public long remaining() {
         return ranges.values().stream().mapToLong(Range::length).sum();
     }
 
-    /** What is left for another request; with that of it which was found and not taken. Empty if the search is over. */
+    /** Returns the ranges for the next request, including matches that were not taken. Empty if the search is complete. */
     public List<Range> rest() {
         Map<Integer, Range> rest = new TreeMap<>(ranges);
         for (Match match : found) {

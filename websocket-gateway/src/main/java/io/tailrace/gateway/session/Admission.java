@@ -11,7 +11,7 @@ package io.tailrace.gateway.session;
  */
 public final class Admission {
 
-    /** Nobody is told to stay away longer. */
+    /** The maximum {@code Retry-After}. */
     static final int LONGEST_RETRY_S = 120;
 
     private static final long SECOND_NS = 1_000_000_000L;
@@ -23,19 +23,19 @@ public final class Admission {
     /** When the bucket is full again. */
     private long fullNs;
 
-    /** Sent away since it was last empty. */
+    /** The clients that were rejected since one was last admitted without a delay. */
     private long sentAway;
 
     /**
-     * How many.
+     * The limits.
      *
      * @param perSecond tokens that are added each second; at least 1
      * @param burst tokens in a full bucket; at least 1
-     * @param held how many may wait for a token; each keeps what belongs to a connection that is not open yet
+     * @param held how many clients may wait for a token; each holds the state of an unopened connection
      */
     public record Terms(int perSecond, int burst, int held) {}
 
-    /** @param nowNs of the clock that {@link #step} will be told */
+    /** @param nowNs the time, from the same clock as for {@link #step} */
     public Admission(Terms terms, long nowNs) {
         this.eachNs = SECOND_NS / terms.perSecond();
         this.burstNs = terms.burst() * eachNs;
@@ -43,17 +43,21 @@ public final class Admission {
         this.fullNs = nowNs;
     }
 
-    /** What to do with somebody who comes. */
+    /** The decision about a new connection. */
     public sealed interface Verdict {
 
-        /** @param waitNs let it in after this time; 0 for now */
+        /** @param waitNs the delay before the client is admitted; 0 for none */
         record Enter(long waitNs) implements Verdict {}
 
-        /** @param retryAfterS send it away, to come back after this time; at least 1 */
+        /** @param retryAfterS the time after which the rejected client should retry; at least 1 */
         record Later(int retryAfterS) implements Verdict {}
     }
 
-    /** Somebody comes. @param nowNs of a clock that does not go back */
+    /**
+     * Decides about a new connection.
+     *
+     * @param nowNs the time, from a monotonic clock
+     */
     public Verdict step(long nowNs) {
         long behindNs = Math.max(0, fullNs - nowNs) + eachNs - burstNs;
         if (behindNs > waitNs) {
@@ -69,7 +73,7 @@ public final class Admission {
         return new Verdict.Enter(0);
     }
 
-    /** How long it takes to let that many in, once the bucket is empty. */
+    /** Returns the time that admitting this many clients takes with an empty bucket. */
     public long spreadMs(int count) {
         return count * eachNs / 1_000_000;
     }

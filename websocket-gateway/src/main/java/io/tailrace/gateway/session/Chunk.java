@@ -2,13 +2,13 @@
 package io.tailrace.gateway.session;
 
 /**
- * Some records of a partition in offset order, encoded once for all that get them.
+ * Some records of a partition in offset order, encoded once for all receivers.
  *
- * @param from where the reading began
- * @param next where to go on; further than the last record if what follows it is for nobody (markers, aborted or compacted records)
- * @param recordCount may be 0 although {@code next} moved on
- * @param bytes of keys, values and headers; of batches that are sent as they are stored, their own
- * @param body the encoded records; the machine does not look at it
+ * @param from where the read began
+ * @param next where to continue; it skips markers, aborted records and compacted offsets after the last record
+ * @param recordCount may be 0 although {@code next} has advanced
+ * @param bytes the size of keys, values and headers, or of the batches if they are sent as stored
+ * @param body the encoded records, which the machine does not inspect
  */
 public record Chunk<B>(Position from, Position next, int recordCount, long bytes, B body) {
 

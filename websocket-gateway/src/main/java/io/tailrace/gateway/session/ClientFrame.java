@@ -8,19 +8,19 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What a client of the gateway may say; see docs/gateway-protocol.md. */
+/** The frames that a client can send; see docs/gateway-protocol.md. */
 public sealed interface ClientFrame {
 
     /**
      * The first frame of a connection.
      *
-     * @param session under which published records are remembered; empty for none
-     * @param token that says who comes, if nothing else did, or that he may stay for longer
-     * @param name that the client has chosen for itself, for operators
+     * @param session the publish session that detects repeated records; empty for none
+     * @param token authenticates the client, or extends its login
+     * @param name the name that the client chose for itself, for operators
      */
     record Hello(Optional<Session> session, Optional<String> token, Optional<String> name) implements ClientFrame {
 
-        /** Without the token. */
+        /** Omits the token. */
         @Override
         public String toString() {
             return "Hello[" + session + "]";
@@ -30,18 +30,20 @@ public sealed interface ClientFrame {
     /**
      * A publish session.
      *
-     * @param producerId under which records were written that have no answer yet; -1 if none were
-     * @param receipts how far that is, one for each partition
+     * @param producerId the id under which unacknowledged records may have been written; -1 for none
+     * @param receipts the session's progress, one for each partition
      */
     record Session(String id, long producerId, List<PublishReceipt> receipts) {}
 
     /**
+     * Opens a subscription.
+     *
      * @param id chosen by the client, unique among its open subscriptions
-     * @param partitions empty for all that the topic has
-     * @param group of which to be a member, which then says which partitions; empty for none
-     * @param records first credit
-     * @param bytes first credit
-     * @param presence JSON object that others see beside this subscriber; empty for one that is not seen
+     * @param partitions empty for all
+     * @param group the consumer group that assigns the partitions; empty for none
+     * @param records the initial credit
+     * @param bytes the initial credit
+     * @param presence a JSON object for presence lists; empty to stay unlisted
      * @param decode whether records that name a schema also come as JSON; if empty, they do in the JSON sub-protocol
      */
     record Subscribe(
@@ -59,7 +61,7 @@ public sealed interface ClientFrame {
             Optional<Boolean> decode)
             implements ClientFrame {
 
-        /** One that leaves decoding to the sub-protocol. */
+        /** A subscription with the sub-protocol's default for decoding. */
         public Subscribe(
                 long id,
                 String topic,
@@ -75,7 +77,7 @@ public sealed interface ClientFrame {
             this(id, topic, partitions, group, from, filter, pace, format, records, bytes, presence, Optional.empty());
         }
 
-        /** One that is not seen. */
+        /** A subscription without presence. */
         public Subscribe(
                 long id,
                 String topic,
@@ -101,17 +103,17 @@ public sealed interface ClientFrame {
     record Unwatch(long id) implements ClientFrame {}
 
     /**
-     * A member of a share group, which has records of a topic to itself until it says what became of them.
+     * Joins a share group. The member holds the records that it receives until it acknowledges them.
      *
-     * @param records first credit
-     * @param bytes first credit
+     * @param records the initial credit
+     * @param bytes the initial credit
      */
     record Share(long id, String topic, String group, long records, long bytes) implements ClientFrame {}
 
     /**
-     * What became of records that the client has.
+     * Acknowledges records of a share group.
      *
-     * @param seq chosen by the client; comes back with the answer
+     * @param seq chosen by the client; returns in the response
      */
     record Answer(long id, long seq, int partition, List<Long> offsets, ShareAnswer as) implements ClientFrame {}
 
@@ -123,14 +125,14 @@ public sealed interface ClientFrame {
     record Publish(long seq, String topic, NewRecord record) implements ClientFrame {}
 
     /**
-     * The group is done up to here.
+     * Commits a group's offsets.
      *
-     * @param seq chosen by the client; comes back with the answer
-     * @param offsets of the next records, by partition
+     * @param seq chosen by the client; returns in the response
+     * @param offsets the offset of the next record, by partition
      */
     record Commit(long id, long seq, Map<Integer, Position> offsets) implements ClientFrame {}
 
-    /** Partitions that were to be given back are done with. */
+    /** Releases revoked partitions. */
     record Release(long id, Set<Integer> partitions) implements ClientFrame {}
 
     record Ping() implements ClientFrame {}

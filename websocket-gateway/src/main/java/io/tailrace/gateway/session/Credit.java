@@ -2,15 +2,16 @@
 package io.tailrace.gateway.session;
 
 /**
- * What a subscriber still allows the server to send: records, and bytes of keys, values and headers, or of batches as they are stored.
+ * A subscriber's flow control: how many records and bytes the server may still send. Bytes are those of keys, values and headers, or of
+ * batches that are sent as stored.
  *
- * <p>A read takes out a {@link Grant} before it starts and settles it when it is done, so that several reads at once never bring more than was
- * allowed. One record may be larger than all the bytes left, and one batch hold more than all that is left; it is sent whole, as a stream that
- * cannot pass it would stand still for ever, and the credit then is in debt until more is granted.
+ * <p>A read reserves a {@link Grant} before it starts and settles it afterwards, so concurrent reads never exceed the credit. A record or
+ * batch that is larger than the remaining credit is sent whole, as the stream would otherwise stall. The credit is then negative until the
+ * client grants more.
  */
 public final class Credit {
 
-    /** Enough for whoever does not count; far from overflow. */
+    /** The credit of a client without flow control; far from overflow. */
     public static final long UNLIMITED = 1L << 53;
 
     private long records;
@@ -22,10 +23,10 @@ public final class Credit {
         add(records, bytes);
     }
 
-    /** What one read may bring. */
+    /** The size limit of one read. */
     public record Grant(int records, int bytes) {}
 
-    /** Adds to what is left; stays at {@link #UNLIMITED} from there on. */
+    /** Adds credit, up to {@link #UNLIMITED}. */
     public void add(long moreRecords, long moreBytes) {
         records = Math.min(UNLIMITED, records + Math.min(UNLIMITED, moreRecords));
         bytes = Math.min(UNLIMITED, bytes + Math.min(UNLIMITED, moreBytes));
@@ -36,15 +37,15 @@ public final class Credit {
         return freeRecords() > 0 && freeBytes() > 0;
     }
 
-    /** Whether so much may be sent now, whole. */
+    /** Whether the free credit covers this many records and bytes. */
     public boolean covers(int wantedRecords, long wantedBytes) {
         return wantedRecords <= freeRecords() && wantedBytes <= freeBytes();
     }
 
     /**
-     * Sets credit aside for a read; to be asked only while {@link #isLeft}.
+     * Reserves credit for a read. Call it only while {@link #isLeft}.
      *
-     * @param share of how many readers the caller is one: none takes all, so that a slow one does not hold up the others
+     * @param share the number of readers that share the credit; none gets all of it, so a slow read does not block the others
      */
     public Grant reserve(int maxRecords, int maxBytes, int share) {
         int parts = Math.min(share, 4);
@@ -55,25 +56,25 @@ public final class Credit {
         return grant;
     }
 
-    /** The read is done: what was set aside is free again, but for what it brought. */
+    /** Releases the reservation of a finished read, and charges what it sent. */
     public void settle(Grant grant, int sentRecords, long sentBytes) {
         reservedRecords -= grant.records;
         reservedBytes -= grant.bytes;
         spend(sentRecords, sentBytes);
     }
 
-    /** Books what was sent without a grant. */
+    /** Charges records that were sent without a grant. */
     public void spend(int sentRecords, long sentBytes) {
         records -= sentRecords;
         bytes -= sentBytes;
     }
 
-    /** Negative while in debt. */
+    /** Returns the credit in records, which is negative if it is overdrawn. */
     public long records() {
         return records;
     }
 
-    /** Negative while in debt. */
+    /** Returns the credit in bytes, which is negative if it is overdrawn. */
     public long bytes() {
         return bytes;
     }

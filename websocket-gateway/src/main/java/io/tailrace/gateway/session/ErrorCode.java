@@ -3,7 +3,7 @@ package io.tailrace.gateway.session;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** Why something was refused, in the words of the protocol. */
+/** The error codes of the gateway protocol. */
 public enum ErrorCode {
     BAD_FRAME("bad-frame", 400, false),
     UNSUPPORTED("unsupported", 400, false),
@@ -20,7 +20,7 @@ public enum ErrorCode {
     TIMED_OUT("timed-out", 504, true),
     UNAVAILABLE("unavailable", 503, true),
 
-    /** It may have been done, or not. */
+    /** The outcome is unknown. */
     UNKNOWN("unknown", 500, true),
     INTERNAL("internal", 500, false);
 
@@ -34,7 +34,7 @@ public enum ErrorCode {
         this.retriable = retriable;
     }
 
-    /** As it stands in the protocol. */
+    /** Returns the name in the protocol. */
     public String text() {
         return text;
     }
@@ -43,12 +43,12 @@ public enum ErrorCode {
         return httpStatus;
     }
 
-    /** Whether the same may work later. */
+    /** Whether the same request may succeed later. */
     public boolean retriable() {
         return retriable;
     }
 
-    /** What a refusal of the log is to a subscriber or publisher. */
+    /** Maps a Kafka error to the code for a subscriber or publisher. */
     public static ErrorCode of(Errors error) {
         return switch (error) {
             case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID -> UNKNOWN_TOPIC;

@@ -7,12 +7,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records a subscriber wants: all tests must hold. A value: subscribers whose filters are equal share one reading, one evaluation and
- * one encoding.
+ * The tests that a record must all pass to reach a subscriber. Subscribers with equal filters share one read, evaluation and encoding.
  *
- * @param key the whole key
- * @param keyPrefix what the key begins with
- * @param keys several keys, of which the record has one; null where {@code key} and {@code keyPrefix} say it all
+ * @param key the exact key
+ * @param keyPrefix the start of the key
+ * @param keys a set that must contain the key; null if {@code key} and {@code keyPrefix} suffice
  */
 public record Filter(
         @Nullable ByteBuffer key,
@@ -28,7 +27,7 @@ public record Filter(
         fields = List.copyOf(fields);
     }
 
-    /** One that is not limited to several keys. */
+    /** A filter without a set of keys. */
     public Filter(
             @Nullable ByteBuffer key,
             @Nullable ByteBuffer keyPrefix,
@@ -38,17 +37,17 @@ public record Filter(
     }
 
     /**
-     * One of the headers of this name has this value.
+     * Matches if any header of this name has this value.
      *
-     * @param isPrefix whether it only begins with the value
+     * @param isPrefix whether the value is only a prefix
      */
     public record HeaderTest(String name, ByteBuffer value, boolean isPrefix) {}
 
     /**
-     * A field of a value that is JSON.
+     * Tests a field of a JSON value.
      *
-     * @param path names and indexes, from the outside in; "*" is any of them
-     * @param operand text, number, truth or null
+     * @param path names and indexes, outermost first; "*" matches any
+     * @param operand a string, number, boolean or null
      */
     public record FieldTest(List<String> path, Comparison comparison, @Nullable Object operand) {
 
@@ -64,7 +63,7 @@ public record Filter(
         LE,
         GT,
         GE,
-        /** Of texts. */
+        /** Only for strings. */
         PREFIX
     }
 
@@ -72,7 +71,7 @@ public record Filter(
         return equals(ALL);
     }
 
-    /** The same for records of some keys only. Null if it would show none, whatever is written. */
+    /** Restricts the filter to some keys. Returns null if no record could match. */
     public @Nullable Filter within(KeyScope scope) {
         KeyScope left = scope;
         if (key != null) {
@@ -92,7 +91,7 @@ public record Filter(
                 : new Filter(null, null, headers, fields, left);
     }
 
-    /** The same without a look at values. */
+    /** Returns the filter without its tests of values. */
     public Filter withoutFields() {
         return new Filter(key, keyPrefix, headers, List.of(), keys);
     }

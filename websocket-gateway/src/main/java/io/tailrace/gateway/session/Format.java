@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
-/** What a subscriber is sent. */
+/** The form in which a subscriber receives records. */
 public enum Format {
 
     /** Records, one by one. */
     RECORDS,
 
-    /** Batches as they are in the log, whole and unopened: no single record of them can be chosen or left out. */
+    /** Whole batches as stored in the log, so individual records cannot be filtered. */
     BATCHES
 }

@@ -5,28 +5,32 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
-/** Where a subscriber asked to begin, in its own words. */
+/** The start of a subscription, as the client requested it. */
 public sealed interface From {
 
     /** The same start in every partition. */
     record Everywhere(StartPoint start) implements From {}
 
-    /** The newest records that the subscriber may see, and all that come. Where they are is found by a search. @param count of all partitions together */
+    /**
+     * The newest matching records, and all later ones. A search finds their positions.
+     *
+     * @param count the number of records over all partitions
+     */
     record Last(int count) implements From {}
 
     /** An offset for each partition named; the others begin at their latest. */
     record Offsets(Map<Integer, Long> byPartition) implements From {}
 
-    /** Tokens of the same topic; of two for one partition the later one holds. */
+    /** Resume tokens of one topic. If two name the same partition, the later one applies. */
     record Tokens(Iterable<ResumeToken> tokens) implements From {}
 
     /**
-     * What this means for a topic as it is now.
+     * Resolves this start for the current topic.
      *
-     * <p>A partition that no token speaks of was created after they were made, so it is read from its beginning.
+     * <p>A partition that no token names was created after the tokens, so it is read from its beginning.
      *
-     * @param partitions the ones subscribed to
-     * @return by partition, all of {@code partitions}
+     * @param partitions the subscribed partitions
+     * @return the start of each of {@code partitions}
      */
     default Map<Integer, StartPoint> starts(Uuid topicId, Iterable<Integer> partitions) {
         Map<Integer, StartPoint> starts = new TreeMap<>();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
-/** Why a subscriber does not get what it was entitled to. */
+/** The reason why a subscriber misses records. */
 public enum GapReason {
     /** The records were deleted: retention, or an operator. */
     RETENTION("retention"),
@@ -16,7 +16,7 @@ public enum GapReason {
         this.text = text;
     }
 
-    /** As it stands in the protocol. */
+    /** Returns the name in the protocol. */
     public String text() {
         return text;
     }

@@ -45,14 +45,14 @@ public record KeyScope(Set<ByteBuffer> keys, Set<ByteBuffer> beginnings) {
         return false;
     }
 
-    /** Whether the bytes begin with others. */
+    /** Whether the bytes start with a prefix. */
     public static boolean begins(@Nullable ByteBuffer bytes, ByteBuffer beginning) {
         return bytes != null
                 && bytes.remaining() >= beginning.remaining()
                 && bytes.slice(bytes.position(), beginning.remaining()).equals(beginning);
     }
 
-    /** Of texts. */
+    /** Creates a scope from strings. */
     public static KeyScope of(Collection<String> keys, Collection<String> beginnings) {
         return new KeyScope(bytes(keys), bytes(beginnings));
     }
@@ -76,12 +76,12 @@ public record KeyScope(Set<ByteBuffer> keys, Set<ByteBuffer> beginnings) {
         return keys.isEmpty() && beginnings.isEmpty();
     }
 
-    /** The only key there is in it; null if there are others or none. */
+    /** Returns the scope's only key; null unless it consists of exactly one. */
     public @Nullable ByteBuffer single() {
         return keys.size() == 1 && beginnings.isEmpty() ? keys.iterator().next() : null;
     }
 
-    /** The keys that are in both. */
+    /** Returns the intersection of both scopes. */
     public KeyScope within(KeyScope other) {
         Set<ByteBuffer> whole = new LinkedHashSet<>();
         keys.stream().filter(other::contains).forEach(whole::add);

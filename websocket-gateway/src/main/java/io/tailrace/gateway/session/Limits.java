@@ -2,13 +2,13 @@
 package io.tailrace.gateway.session;
 
 /**
- * What one connection may use.
+ * The limits of one connection.
  *
- * @param frameBytes longest message to the server
- * @param subscriptions open at a time
- * @param publishRecords handed in and not answered yet
- * @param publishBytes handed in and not answered yet
- * @param pingMs how often the server makes itself heard at least
+ * @param frameBytes the maximum size of a message to the server
+ * @param subscriptions the maximum of open subscriptions
+ * @param publishRecords the maximum of unacknowledged published records
+ * @param publishBytes the maximum of unacknowledged published bytes
+ * @param pingMs the longest time between two messages of the server
  */
 public record Limits(int frameBytes, int subscriptions, int publishRecords, long publishBytes, long pingMs) {
 

@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that somebody wants to be written.
+ * A record that a client publishes.
  *
- * @param partition or -1 to have one chosen: by the key, or any if there is none
+ * @param partition -1 to choose one by the key, or any one if there is no key
  * @param value null for a tombstone
- * @param encode null if key and value are stored as they are
+ * @param encode null if key and value are stored unchanged
  */
-@SuppressWarnings("ArrayRecordComponent") // bytes on their way from a frame to a batch; nobody compares them
+@SuppressWarnings("ArrayRecordComponent") // the arrays only pass from a frame to a batch, and are never compared
 public record NewRecord(
         int partition, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, @Nullable Encode encode) {
 

@@ -2,10 +2,10 @@
 package io.tailrace.gateway.session;
 
 /**
- * How much of what changes a subscriber wants to see.
+ * How a subscription thins out updates.
  *
- * @param latestPerKey of the records of one read, only the last of each key; the log keeps the others for whoever wants them
- * @param everyMs how long to wait after being up to date before looking again; 0 for not at all
+ * @param latestPerKey whether a read delivers only the last record of each key; the log keeps the others
+ * @param everyMs the pause between catching up and the next read; 0 for none
  */
 public record Pace(boolean latestPerKey, long everyMs) {
 

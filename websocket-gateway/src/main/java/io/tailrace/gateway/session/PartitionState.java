@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
-/** How a subscription stands at one partition, as its subscriber is told. */
+/** The state of one partition of a subscription, as reported to the subscriber. */
 public enum PartitionState {
     /** Behind the end of the log, reading. */
     CATCHING_UP("catching-up"),
@@ -16,7 +16,7 @@ public enum PartitionState {
         this.text = text;
     }
 
-    /** As it stands in the protocol. */
+    /** Returns the name in the protocol. */
     public String text() {
         return text;
     }

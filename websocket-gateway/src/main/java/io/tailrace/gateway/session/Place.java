@@ -3,7 +3,7 @@ package io.tailrace.gateway.session;
 
 import org.jspecify.annotations.Nullable;
 
-/** One partition of a subscription, as its {@link SubscriptionMachine} knows it. */
+/** The state of one partition in a {@link SubscriptionMachine}. */
 final class Place {
 
     private static final long UNKNOWN = -1;
@@ -20,7 +20,7 @@ final class Place {
     final int partition;
     final StartPoint start;
 
-    /** Added when the subscription was open already: nobody waits to hear where it begins. */
+    /** Whether the partition was added after the subscription opened, so that the opening does not wait for its start. */
     final boolean late;
 
     Phase phase = Phase.LOCATING;
@@ -31,20 +31,17 @@ final class Place {
 
     int failures;
 
-    /** When it was last up to date. */
+    /** The time at which the partition last caught up. */
     long currentMs;
 
-    /** Not wanted any more, but a question is under way. */
+    /** Whether the partition was removed while a request was in flight. */
     boolean removed;
 
-    /** Wanted again since it was removed. */
+    /** The new start, if the partition was added again after its removal. */
     @Nullable
     StartPoint again;
 
-    /**
-     * The position, in numbers: a reference to a new one at each delivery, from ten thousand old objects, would be most of the work of a
-     * garbage collection.
-     */
+    /** The position as primitives. A new object per delivery, referenced from ten thousand old objects, would dominate garbage collection. */
     private long offset = UNKNOWN;
 
     private int leaderEpoch;
@@ -55,17 +52,17 @@ final class Place {
         this.late = late;
     }
 
-    /** Whether it is located. */
+    /** Whether the position is known. */
     boolean isKnown() {
         return offset != UNKNOWN;
     }
 
-    /** Of the next record; only where it {@link #isKnown}. */
+    /** Returns the offset of the next record; valid only if {@link #isKnown}. */
     long offset() {
         return offset;
     }
 
-    /** Null until it is located. */
+    /** Returns the position, or null until it is known. */
     @Nullable
     Position position() {
         return isKnown() ? new Position(offset, leaderEpoch) : null;

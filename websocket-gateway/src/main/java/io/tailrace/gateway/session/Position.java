@@ -2,10 +2,10 @@
 package io.tailrace.gateway.session;
 
 /**
- * Where a subscriber is in a partition: all there is to know to go on from there, on any node.
+ * A subscriber's position in a partition, sufficient to continue on any node.
  *
- * @param offset of the next record
- * @param leaderEpoch of the last record before it, or -1 if unknown; tells a log that was cut back and grew again from the one that was read
+ * @param offset the offset of the next record
+ * @param leaderEpoch the epoch of the previous record, or -1 if unknown; it reveals a log that was truncated and has grown again
  */
 public record Position(long offset, int leaderEpoch) {
 

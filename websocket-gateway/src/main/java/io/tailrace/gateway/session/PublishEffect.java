@@ -3,22 +3,22 @@ package io.tailrace.gateway.session;
 
 import java.util.List;
 
-/** What a {@link PublishSession} wants done. */
+/** The effects of a {@link PublishSession}. */
 public sealed interface PublishEffect {
 
-    /** Get a producer id; answer by Given or NotGiven. */
+    /** Request a producer id; the result is Given or NotGiven. */
     record AskProducer() implements PublishEffect {}
 
-    /** Tell the client. */
+    /** Send a frame to the client. */
     record Tell(ServerFrame frame) implements PublishEffect {}
 
-    /** Ask the client to prove that it has received everything up to here; answer by Heard. */
+    /** Ask the client to confirm that it has received all earlier frames; the result is Heard. */
     record Probe(long number) implements PublishEffect {}
 
-    /** Write records as one batch; answer by Written, NotWritten, OutOfOrder or NotKnown. */
+    /** Write records as one batch; the result is Written, NotWritten, OutOfOrder or NotKnown. */
     record Write(PublishEvent.Lane lane, long producerId, int sequence, List<NewRecord> records)
             implements PublishEffect {}
 
-    /** Come again with Due after a while. */
+    /** Send Due after a pause. */
     record Wait(PublishEvent.Lane lane) implements PublishEffect {}
 }

@@ -3,10 +3,10 @@ package io.tailrace.gateway.session;
 
 import org.apache.kafka.common.Uuid;
 
-/** What happens to a {@link PublishSession}. */
+/** The events of a {@link PublishSession}. */
 public sealed interface PublishEvent {
 
-    /** Where a record goes. */
+    /** The partition that a record goes to. */
     record Lane(Uuid topicId, int partition) {}
 
     /** The client sends a record. */
@@ -15,27 +15,35 @@ public sealed interface PublishEvent {
     /** The client sends a record that cannot be written. */
     record Refused(long seq, ErrorCode code, String text) implements PublishEvent {}
 
-    /** Here is the producer id that was asked for. */
+    /** The requested producer id has arrived. */
     record Given(long producerId) implements PublishEvent {}
 
-    /** There is none to be had now. */
+    /** No producer id is available now. */
     record NotGiven(ErrorCode code, String text) implements PublishEvent {}
 
-    /** The client has received all that was said before this probe. */
+    /** The client has received all frames before this probe. */
     record Heard(long probe) implements PublishEvent {}
 
-    /** The records that were to be written are on disk on all in-sync replicas. @param offset of the first, or -1 if that is not known any more */
+    /**
+     * The batch is on disk on all in-sync replicas.
+     *
+     * @param offset the offset of the first record, or -1 if it is no longer known
+     */
     record Written(Lane lane, long offset) implements PublishEvent {}
 
-    /** None of them was written by this attempt. */
+    /** This attempt wrote none of the records. */
     record NotWritten(Lane lane, ErrorCode code, String text) implements PublishEvent {}
 
-    /** The log does not have what should come before them. */
+    /** An earlier batch is missing from the log. */
     record OutOfOrder(Lane lane) implements PublishEvent {}
 
-    /** Whether they were is not known. @param why they may not have been */
+    /**
+     * The batch may or may not have been written.
+     *
+     * @param why the error that caused the doubt
+     */
     record NotKnown(Lane lane, String why) implements PublishEvent {}
 
-    /** The time of a new attempt. */
+    /** The next attempt is due. */
     record Due(Lane lane) implements PublishEvent {}
 }

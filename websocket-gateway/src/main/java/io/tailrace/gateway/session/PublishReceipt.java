@@ -7,12 +7,13 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * How far a publish session is in one partition, as a text that the client keeps and gives back to another node, or to this one after a restart.
- * It gives no rights, and is not signed: whoever makes one up spoils but the numbers of a producer, which Kafka's protocol lets him do as well.
+ * A publish session's progress in one partition, as a text. The client presents it to another node, or to this one after a restart. It grants
+ * no rights and is not signed: a forged receipt only disturbs a producer's sequence numbers, which Kafka's protocol allows too.
  *
- * <p>Base64 (URL alphabet, no padding) of the topic id, the partition, and the sequence of the last record answered, in network byte order.
+ * <p>The text is Base64 (URL alphabet, no padding) of the topic id, the partition, and the sequence of the last acknowledged record, in
+ * network byte order.
  *
- * @param sequence from 0; after {@link Integer#MAX_VALUE} comes 0
+ * @param sequence starts at 0, and wraps to 0 after {@link Integer#MAX_VALUE}
  */
 public record PublishReceipt(Uuid topicId, int partition, int sequence) {
 
@@ -28,7 +29,7 @@ public record PublishReceipt(Uuid topicId, int partition, int sequence) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    /** What a text stands for; empty if it is none of ours. */
+    /** Parses a receipt; empty if the text is not one. */
     public static Optional<PublishReceipt> parse(String text) {
         byte[] decoded;
         try {
@@ -50,7 +51,7 @@ public record PublishReceipt(Uuid topicId, int partition, int sequence) {
         return after(sequence, 1);
     }
 
-    /** Sequences count 0 to 2^31 - 1 and begin again. */
+    /** Adds to a sequence number, which wraps to 0 after 2^31 - 1. */
     static int after(int sequence, int count) {
         return sequence + count & Integer.MAX_VALUE;
     }

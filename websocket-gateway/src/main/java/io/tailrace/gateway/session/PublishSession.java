@@ -38,13 +38,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PublishSession {
 
-    /** A batch has no more: well below what topics take by default. */
+    /** The maximum size of a batch, well below the default limit of topics. */
     private static final long BATCH_BYTES = 256 * 1024;
 
     /** Partitions that one session can write to. */
     static final int MOST_LANES = 10_000;
 
-    /** Attempts after which the client is told that a record waits: a partition that changes its leader is not worth a word. */
+    /** Attempts after which the client is notified that a record is delayed. An ordinary leader change needs fewer. */
     static final int PATIENCE = 4;
 
     private static final long NONE = -1;
@@ -58,15 +58,15 @@ public final class PublishSession {
     private long producerId = NONE;
     private boolean asked;
 
-    /** What the client sends may have been written before this node knew of it. */
+    /** Whether the session began on another node, which may already have written records that the client resends. */
     private boolean begunElsewhere;
 
-    /** The log has lost track of the producer: another one is needed when nothing is under way any more. */
+    /** Whether the log has lost the producer's state. A new id is requested once no batch is in flight. */
     private boolean renewing;
 
     private long probes;
 
-    /** The probe that has to come back before anything is written; 0 if none. */
+    /** The probe that the client must confirm before the next write; 0 for none. */
     private long awaited;
 
     private @Nullable Client client;
@@ -76,10 +76,10 @@ public final class PublishSession {
         private final long seq;
         private final NewRecord record;
 
-        /** It came by the connection that there is now. */
+        /** Whether the record came on the current connection. */
         private boolean isOfNow = true;
 
-        /** What the client was told of why it waits; empty for nothing. */
+        /** The reason for the delay that the client last received; empty for none. */
         private String told = "";
 
         Entry(long seq, NewRecord record) {
@@ -92,35 +92,35 @@ public final class PublishSession {
         private final Deque<Entry> waiting = new ArrayDeque<>();
         private int sequence;
 
-        /** What is under way; empty if nothing is. */
+        /** The batch in flight; empty if there is none. */
         private List<Entry> batch = List.of();
 
-        /** An attempt to write it may have done so. */
+        /** Whether an earlier attempt may have written the batch. */
         private boolean doubtful;
 
-        /** Attempts to write it that came to nothing. */
+        /** The failed attempts to write the batch. */
         private int attempts;
 
-        /** So many records go alone: a batch of them was refused, and each shall have its own answer. */
+        /** The number of records to write singly, so that each record of a rejected batch gets its own result. */
         private int alone;
     }
 
-    /** The connection on which the client is now; told apart by identity. */
+    /** The client's current connection. Instances are compared by identity. */
     public interface Client {
 
         void tell(ServerFrame frame);
 
-        /** @param number comes back with Heard when the client has received what was told before */
+        /** @param number returns in Heard when the client has received all earlier frames */
         void probe(long number);
     }
 
-    /** One that nobody knows of. */
+    /** A new session. */
     public PublishSession(Limits limits) {
         this.limits = limits;
         this.window = new PublishWindow(limits.publishRecords(), limits.publishBytes());
     }
 
-    /** One that was begun elsewhere, as the client tells. */
+    /** A session that began on another node, restored from the client's producer id and receipts. */
     PublishSession(Limits limits, long producerId, Collection<PublishReceipt> receipts) {
         this(limits);
         this.producerId = producerId;
@@ -133,7 +133,7 @@ public final class PublishSession {
     }
 
     /**
-     * A connection takes the session over; what comes from another one is not heard any more.
+     * A new connection takes the session over. Events of the old one are ignored from now on.
      *
      * @param known the producer id that the client names, or -1
      */
@@ -159,7 +159,7 @@ public final class PublishSession {
         return effects;
     }
 
-    /** The connection is gone, unless another has come. */
+    /** Detaches a closed connection, unless a newer one has replaced it. */
     public synchronized void leave(Client gone) {
         if (client == gone) {
             client = null;
@@ -170,7 +170,7 @@ public final class PublishSession {
         return Optional.ofNullable(client);
     }
 
-    /** Nobody came back: nothing is tried any more. */
+    /** Ends the session and its retries, as the client has not reconnected. */
     synchronized void end() {
         ended = true;
     }
@@ -235,7 +235,7 @@ public final class PublishSession {
         }
         Entry begun = underWay.get(seq);
         if (begun != null) {
-            begun.isOfNow = true; // the answer will come
+            begun.isOfNow = true; // the write in progress will answer it
             return;
         }
         State state = lanes.get(it.lane());
@@ -263,7 +263,7 @@ public final class PublishSession {
         }
     }
 
-    /** Makes the client know the producer id; until then nothing is written with it. */
+    /** Sends the producer id to the client. Nothing is written with it until the client confirms it. */
     private void introduce(List<PublishEffect> effects) {
         effects.add(new PublishEffect.Tell(new ServerFrame.Producer(Long.toString(producerId))));
         probe(effects);
@@ -295,7 +295,7 @@ public final class PublishSession {
         window.leave(entry.record.bytes());
     }
 
-    /** What waits, if it may go. */
+    /** Writes a lane's waiting records, unless something blocks them. */
     private void write(Lane lane, State state, List<PublishEffect> effects) {
         if (producerId == NONE || renewing || awaited != 0 || !state.batch.isEmpty() || state.waiting.isEmpty()) {
             return;
@@ -339,7 +339,7 @@ public final class PublishSession {
         settle(lane, state, effects);
     }
 
-    /** A client can have no more without an answer than the window lets it, on this connection and the one before. */
+    /** Keeps a result for a resend. The window bounds a client's unacknowledged records, on this connection and the previous one. */
     private void remember(long seq, ServerFrame answer) {
         answers.put(seq, answer);
         inOrder.add(seq);
@@ -352,7 +352,7 @@ public final class PublishSession {
         State state = state(it.lane());
         boolean doubtful = state.doubtful || begunElsewhere && it.code().retriable();
         if (doubtful && it.code() != ErrorCode.UNKNOWN_TOPIC) {
-            tryAgain(it.lane(), it.text(), effects); // not written by this attempt; by one before it may have been
+            tryAgain(it.lane(), it.text(), effects); // this attempt did not write it, but an earlier one may have
         } else if (!oneByOne(it.lane(), state, effects)) {
             for (Entry entry : state.batch) {
                 done(entry);
@@ -363,7 +363,7 @@ public final class PublishSession {
         }
     }
 
-    /** Nobody waits in silence for longer than some attempts take: neither for these records nor for those behind them. */
+    /** Retries a batch. After some attempts the client is notified of the delay, for these records and those behind them. */
     private void tryAgain(Lane lane, String why, List<PublishEffect> effects) {
         State state = state(lane);
         state.attempts++;
@@ -381,7 +381,10 @@ public final class PublishSession {
         }
     }
 
-    /** Several records that were not written are tried alone; none of those that will be sent again. @return false for one record, if it will not */
+    /**
+     * Retries the records of a failed batch singly, except those that the client will resend. Returns false for a single record of the current
+     * connection.
+     */
     private boolean oneByOne(Lane lane, State state, List<PublishEffect> effects) {
         List<Entry> batch = state.batch;
         if (batch.size() == 1 && batch.get(0).isOfNow) {
@@ -400,8 +403,8 @@ public final class PublishSession {
     }
 
     /**
-     * Of several records some may be there: they are tried alone. That of one is in doubt for good, as the log has forgotten the producer, or lost
-     * what it wrote.
+     * Some records of a larger batch may be in the log, so they are retried singly. The outcome of a single record stays unknown, as the log
+     * has lost the producer's state or its records.
      */
     private void outOfOrder(PublishEvent.OutOfOrder it, List<PublishEffect> effects) {
         State state = state(it.lane());

@@ -6,18 +6,18 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 
-/** The sessions of a node. One that nobody is connected to is kept for two minutes. Safe from any thread. */
+/** The publish sessions of a node. A session without a connection is kept for two minutes. Thread-safe. */
 public final class PublishSessions {
 
-    /** Longer than the longest wait of a client that comes back. */
+    /** Longer than a client's longest reconnect delay. */
     static final long KEPT_MS = 120_000;
 
     private static final long SWEEP_MS = 10_000;
 
-    /** With 512 answers of some 100 bytes each, 1 GB in the worst case; usual ones hold none. */
+    /** Maximum sessions. With 512 results of about 100 bytes each, the worst case is 1 GB; most sessions hold none. */
     private static final int MOST = 20_000;
 
-    /** What clients say of partitions is believed, and kept: 100 MB in the worst case. */
+    /** Maximum receipts that clients bring from other nodes. They are kept unverified: 100 MB in the worst case. */
     private static final int MOST_BROUGHT_LANES = 500_000;
 
     private final Limits limits;
@@ -37,7 +37,7 @@ public final class PublishSessions {
         }
     }
 
-    /** A session, and whether what was published in it before is known, here or by the log. */
+    /** A session, and whether this node or the log knows its earlier records. */
     public record Entered(PublishSession session, boolean resumed) {}
 
     public PublishSessions(Limits limits) {
@@ -45,11 +45,11 @@ public final class PublishSessions {
     }
 
     /**
-     * A client connects.
+     * Opens or resumes a session for a client that connects.
      *
-     * @param owner who it is: a session is resumed by nobody else
-     * @param named its id is drawn by the client, and a secret
-     * @return empty if the node has more sessions than it can keep
+     * @param owner the client's user; other users cannot resume the session
+     * @param named the session, with a secret id that the client chose at random
+     * @return empty if the node has reached its limit of sessions
      */
     public synchronized Optional<Entered> enter(String owner, ClientFrame.Session named, long nowMs) {
         if (nowMs - sweptMs > SWEEP_MS || nowMs < sweptMs) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
-/** How much a connection may have handed in without having heard what became of it, in records and bytes. */
+/** Limits the unacknowledged records and bytes that a connection has published. */
 public final class PublishWindow {
 
     private final int maxRecords;
@@ -14,7 +14,7 @@ public final class PublishWindow {
         this.maxBytes = maxBytes;
     }
 
-    /** Takes one more record in, if the window is open for it; one is always taken when nothing else is under way. */
+    /** Admits a record if the window has room. An empty window admits a record of any size. */
     public boolean enter(long recordBytes) {
         if (records > 0 && (records >= maxRecords || bytes + recordBytes > maxBytes)) {
             return false;
@@ -24,13 +24,13 @@ public final class PublishWindow {
         return true;
     }
 
-    /** Takes one in that was taken in elsewhere already. */
+    /** Adds a record that was already admitted elsewhere. */
     void force(long recordBytes) {
         records++;
         bytes += recordBytes;
     }
 
-    /** A record that was taken in has been answered. */
+    /** Removes an acknowledged record. */
     public void leave(long recordBytes) {
         records--;
         bytes -= recordBytes;

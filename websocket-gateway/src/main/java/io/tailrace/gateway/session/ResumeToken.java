@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Where a subscriber was, as a text that it keeps and gives back; good on every node. It gives no rights: whoever resumes must still be allowed
+ * A subscriber's position as a text, with which it can resume on any node. It grants no rights: the client must still be allowed
  * to read the topic. So it is not signed.
  *
  * <p>Base64 (URL alphabet, no padding) of, in network byte order:
@@ -30,7 +30,7 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
     private static final int HEAD_BYTES = 17;
     private static final int MARK_BYTES = 24;
 
-    /** The place in one partition. */
+    /** The position in one partition. */
     public record Mark(int partition, Position position, long timestampMs) {}
 
     public ResumeToken {
@@ -49,7 +49,7 @@ public record ResumeToken(Uuid topicId, List<Mark> marks) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
     }
 
-    /** What a text stands for; empty if it is none of ours. */
+    /** Parses a token; empty if the text is not one. */
     public static Optional<ResumeToken> parse(String text) {
         byte[] decoded;
         try {

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** What the gateway says, but for records, which are encoded where they are read; see docs/gateway-protocol.md. */
+/** The frames that the gateway sends, except records, which are encoded where they are read; see docs/gateway-protocol.md. */
 public sealed interface ServerFrame {
 
     /**
@@ -42,12 +42,12 @@ public sealed interface ServerFrame {
     }
 
     /**
-     * @param tokens by partition, those whose start is known
-     * @param member as which others see the subscriber; empty if they do not
+     * @param tokens the resume tokens of the partitions with a known start
+     * @param member the subscriber's id in presence lists; empty if it is not listed
      */
     record Subscribed(long id, Map<Integer, Token> tokens, String member) implements ServerFrame {
 
-        /** One that is not seen. */
+        /** A subscription without presence. */
         public Subscribed(long id, Map<Integer, Token> tokens) {
             this(id, tokens, "");
         }
@@ -56,15 +56,15 @@ public sealed interface ServerFrame {
     /** Another partition is read. */
     record Assigned(long id, int partition, Token token) implements ServerFrame {}
 
-    /** @param withinMs partitions are to be released in this time; 0 if they are somebody else's already */
+    /** @param withinMs the time in which to release the partitions; 0 if other members already own them */
     record Revoked(long id, Set<Integer> partitions, long withinMs) implements ServerFrame {}
 
     record Committed(long id, long seq) implements ServerFrame {}
 
-    /** @param records as JSON: these are the client's for {@code lockMs} */
+    /** @param records the records as JSON; the client holds their locks for {@code lockMs} */
     record SharedRecords(long id, int partition, int lockMs, String records, long bytes) implements ServerFrame {}
 
-    /** What a client said of records is written down. */
+    /** The client's acknowledgement is durable. */
     record Answered(long id, long seq) implements ServerFrame {}
 
     record Token(long offset, String text) {}
@@ -78,32 +78,36 @@ public sealed interface ServerFrame {
     /** The subscribers that are present. @param more the number of those that are not listed */
     record Present(long id, List<Member> members, int more) implements ServerFrame {}
 
-    /** One is there now, or has other data. */
+    /** A member has joined, or its data has changed. */
     record Joined(long id, Member member, int more) implements ServerFrame {}
 
     /** @param member its id */
     record Left(long id, String member, int more) implements ServerFrame {}
 
-    /** Only the number of those has changed that are not listed. */
+    /** Only the number of unlisted members has changed. */
     record More(long id, int more) implements ServerFrame {}
 
     record Unwatched(long id) implements ServerFrame {}
 
     /**
-     * @param offset -1 if it is not known any more
-     * @param receipt how far the session is in the partition; empty if it has no name
+     * @param offset -1 if it is no longer known
+     * @param receipt the session's progress in the partition; empty for a session without an id
      */
     record Published(long seq, int partition, long offset, String receipt) implements ServerFrame {}
 
-    /** A record that is tried again and again; an answer still comes. @param text why */
+    /**
+     * A record is delayed by retries; its result will follow.
+     *
+     * @param text the reason
+     */
     record Waits(long seq, int partition, String text) implements ServerFrame {}
 
-    /** What to name to a node that does not know the session. */
+    /** The producer id, which the client presents to a node that does not know the session. */
     record Producer(String text) implements ServerFrame {}
 
     /**
-     * @param id of the subscription that failed, and is closed by this unless told otherwise
-     * @param seq of the record that was not written
+     * @param id the subscription that failed; the error closes it, unless the protocol makes an exception
+     * @param seq the record that was not written
      */
     record Failed(OptionalLong id, OptionalLong seq, ErrorCode code, String text) implements ServerFrame {
 

@@ -6,9 +6,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a client says of records that it has. The order is that of Kafka's numbers. */
+/** How a client acknowledges records of a share group. The order is that of Kafka's numbers. */
 public enum ShareAnswer {
-    /** There is no record at this offset; clients do not say so. */
+    /** There is no record at this offset. Clients never send this. */
     GAP,
     ACCEPT,
     RELEASE,

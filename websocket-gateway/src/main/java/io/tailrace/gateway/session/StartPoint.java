@@ -4,22 +4,22 @@ package io.tailrace.gateway.session;
 /** Where to begin in one partition. */
 public sealed interface StartPoint {
 
-    /** The oldest record that is left. */
+    /** The oldest retained record. */
     record Earliest() implements StartPoint {}
 
-    /** Only what comes from now on. */
+    /** Only records that are written from now on. */
     record Latest() implements StartPoint {}
 
-    /** The first record, in offset order, that is not older. */
+    /** The first record, in offset order, with this timestamp or a later one. */
     record Timestamp(long timestampMs) implements StartPoint {}
 
-    /** An offset that somebody knows, or a place that a token stands for. */
+    /** An explicit offset, or the position of a resume token. */
     record At(Position position) implements StartPoint {}
 
     /**
-     * A place in a topic that is gone, though one of that name exists: the first record after the last one seen.
+     * A position in a topic that was deleted and recreated. Reading starts at the first record that is newer than the last one seen.
      *
-     * @param timestampMs of the last record seen
+     * @param timestampMs the timestamp of the last record seen
      */
     record AfterReplacement(Position lost, long timestampMs) implements StartPoint {}
 }

@@ -4,16 +4,20 @@ package io.tailrace.gateway.session;
 import java.util.Map;
 import java.util.Set;
 
-/** What a {@link SubscriptionMachine} is told. Offsets of one partition come in order, as there is one question about it at a time. */
+/** The events of a {@link SubscriptionMachine}. The offsets of a partition arrive in order, as it has one request in flight at a time. */
 public sealed interface SubscriptionEvent<B> {
 
-    /** Somebody subscribed. @param starts by partition */
+    /**
+     * The client has subscribed.
+     *
+     * @param starts the start of each partition
+     */
     record Opened<B>(Map<Integer, StartPoint> starts) implements SubscriptionEvent<B> {}
 
-    /** The topic has more partitions than before; those that are subscribed to already are passed over. */
+    /** Partitions were added. Those that are already subscribed are ignored. */
     record PartitionsAdded<B>(Map<Integer, StartPoint> starts) implements SubscriptionEvent<B> {}
 
-    /** These are not to be read any longer; what is on its way from them is for nobody. */
+    /** Stop reading these partitions, and discard their reads in flight. */
     record PartitionsRemoved<B>(Set<Integer> partitions) implements SubscriptionEvent<B> {}
 
     /** A start was found. */
@@ -25,20 +29,20 @@ public sealed interface SubscriptionEvent<B> {
     /** A read came back. */
     record ReadDone<B>(int partition, ReadOutcome<B> outcome) implements SubscriptionEvent<B> {}
 
-    /** New records, straight from the shared read. There is nothing for this subscription between where it stands and where {@code chunk} begins. */
+    /** New records from the shared read. No matching record lies between the subscription's position and the start of {@code chunk}. */
     record TailArrived<B>(int partition, Chunk<B> chunk) implements SubscriptionEvent<B> {}
 
     /**
-     * The shared read has moved on past this subscription, or has failed: read for yourself.
+     * The shared read has passed this subscription or has failed, so the subscription must read on its own.
      *
-     * @param served there is nothing for this subscription before it that it was not given
+     * @param served the subscription has received all its records before this position
      */
     record TailMissed<B>(int partition, Position served) implements SubscriptionEvent<B> {}
 
-    /** The subscriber allows more. */
+    /** The subscriber has granted more credit. */
     record CreditAdded<B>(long records, long bytes) implements SubscriptionEvent<B> {}
 
-    /** The socket takes no more for now. */
+    /** The socket is full. */
     record SocketFilled<B>() implements SubscriptionEvent<B> {}
 
     /** The socket takes bytes again. */
@@ -50,6 +54,6 @@ public sealed interface SubscriptionEvent<B> {
     /** The time asked for by {@link SubscriptionEffect.Pause} is over. */
     record PauseOver<B>(int partition) implements SubscriptionEvent<B> {}
 
-    /** The subscriber left, or its connection did. */
+    /** The subscriber has unsubscribed or disconnected. */
     record Closed<B>() implements SubscriptionEvent<B> {}
 }

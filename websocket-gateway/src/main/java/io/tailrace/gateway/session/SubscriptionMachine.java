@@ -45,13 +45,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B>, SubscriptionEffect<B>> {
 
-    /** Most of one read: what a socket should be given in one piece before others have their turn. */
+    /** Maximum records of one read, so that one socket does not delay the others. */
     public static final int READ_RECORDS = 1_000;
 
     /** As {@link #READ_RECORDS}, in bytes. A single record may be larger. */
     public static final int READ_BYTES = 64 * 1024;
 
-    /** How many partitions of one subscription are read at a time; with {@link #READ_BYTES} a bound of the memory it takes. */
+    /** Maximum concurrent reads of one subscription. With {@link #READ_BYTES}, it bounds the subscription's memory. */
     static final int PARALLEL_READS = 4;
 
     private final Credit credit;
@@ -59,13 +59,13 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private final Map<Integer, Place> places = new TreeMap<>();
     private final List<Place> turns = new ArrayList<>();
 
-    /** What this step has decided so far; null for nothing, as most subscriptions are long idle and should not keep lists. */
+    /** The effects of the current step; null if there are none, so that idle subscriptions keep no list. */
     private @Nullable List<SubscriptionEffect<B>> effects;
 
-    /** The one that was last looked for: most often, the next event is of the same partition. */
+    /** The last partition that was looked up, as the next event usually has the same one. */
     private @Nullable Place recent;
 
-    /** What is to be told once the subscription is open. */
+    /** Notices that are held back until the subscription is open. */
     private List<SubscriptionEffect<B>> early = new ArrayList<>();
 
     private int turn;
@@ -77,18 +77,18 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private boolean closed;
     private long nowMs;
 
-    /** One that sees every record at once. */
+    /** A subscription that gets every record without delay. */
     public SubscriptionMachine(Credit credit) {
         this(credit, Pace.ALL);
     }
 
-    /** @param pace only its time is looked at; who reads leaves out what is not wanted */
+    /** @param pace the machine uses only its interval; the reader omits superseded records */
     public SubscriptionMachine(Credit credit, Pace pace) {
         this.credit = credit;
         this.everyMs = pace.everyMs();
     }
 
-    /** Where this subscription stands, by partition; without those whose start is not known yet. */
+    /** Returns the position of each partition that has a known start. */
     public Map<Integer, Position> positions() {
         Map<Integer, Position> known = new TreeMap<>();
         places.forEach((partition, place) -> {
@@ -142,8 +142,8 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     /**
-     * A short way for what happens most: new records come to one who is at the end and takes them. True if so; the caller then delivers them, and
-     * nothing else is to be done. False if nothing was done, and {@link SubscriptionEvent.TailArrived} has to be stepped.
+     * The fast path for the common case: a subscriber at the end of the log can accept new records. If it returns true, the caller only
+     * delivers them. If it returns false, nothing has changed, and the caller must step {@link SubscriptionEvent.TailArrived}.
      */
     public boolean takes(int partition, Chunk<B> chunk) {
         if (closed || waiting > 0 || everyMs > 0 || !writable || chunk.isEmpty()) {
@@ -162,8 +162,8 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     /**
-     * Takes records that were found before the subscription began, while it reads nothing itself. True if so; the caller then delivers them. False if there is no credit: the subscription
-     * reads them later, with all behind them.
+     * Accepts records that were found before the subscription began, while it has no read of its own. If it returns true, the caller delivers
+     * them. It returns false without credit; the subscription then reads them and all later ones itself.
      */
     public boolean takesPast(int partition, Chunk<B> chunk) {
         Place place = places.get(partition);
@@ -205,7 +205,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         });
     }
 
-    /** A question that is under way is waited for, so that its answer is never taken for that of a later one. */
+    /** Removes a partition. It waits for a request in flight, so that its result is never mistaken for that of a later request. */
     private void onRemoved(int partition) {
         Place place = places.get(partition);
         if (place == null) {
@@ -273,7 +273,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
     }
 
-    /** The subscriber is told where it stands as soon as every partition has said something, be it that it cannot say. */
+    /** Confirms the subscription once every partition has reported its start or an error. */
     private void answered(boolean first) {
         if (first) {
             unanswered--;
@@ -335,7 +335,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     private void onFound(Place place, Position position, ReadOutcome.Found<B> found) {
         Chunk<B> chunk = found.chunk();
         if (chunk.next().offset() <= position.offset()) {
-            retry(place); // nothing was gained; to ask again at once would go round for ever
+            retry(place); // no progress; an immediate retry would loop for ever
             return;
         }
         place.failures = 0;
@@ -386,7 +386,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
     }
 
-    /** There is something new. It is read, and all that comes until then, when it is time. */
+    /** New records are available. They are read, with all that arrive meanwhile, when the sampling interval has passed. */
     private void pause(Place place) {
         long leftMs = place.currentMs + everyMs - nowMs;
         if (leftMs > 0) {
@@ -412,7 +412,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
     }
 
-    /** The shared read was there for this subscription up to {@code served}. False if the subscription is past that already. */
+    /** Advances to {@code served}, up to which the shared read covered this subscription. Returns false if the subscription is already past it. */
     private static boolean moveOn(Place place, Position served) {
         if (!place.isKnown() || place.offset() > served.offset()) {
             return false;
@@ -471,7 +471,7 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
         }
     }
 
-    /** Starts what reads there is credit for, each partition in its turn. */
+    /** Starts as many reads as the credit allows, taking partitions in turn. */
     private void readOn() {
         if (waiting == 0 || closed || !opened || !writable || !credit.isLeft()) {
             return;

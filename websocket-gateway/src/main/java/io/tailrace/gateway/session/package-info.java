@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a subscription decides, without sockets, clocks or futures. Start reading at {@link
+ * The state machines of subscriptions and publish sessions, without sockets, clocks or futures. Start reading at {@link
  * io.tailrace.gateway.session.SubscriptionMachine}.
  *
- * <p>Pure: no Vert.x. Nothing here is safe for several threads; each object belongs to the event loop of its connection. Records are
+ * <p>The package does not use Vert.x. Unless its class says otherwise, an object belongs to the event loop of its connection. Records are
  * immutable.
  */
 @NullMarked

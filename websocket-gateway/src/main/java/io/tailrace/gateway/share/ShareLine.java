@@ -29,8 +29,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node hands out to a {@link ShareSubscription}, and what the client says of it. Each fetch opens a session anew, which leaves the locks as they
- * are; answers go out beside it, one request at a time.
+ * Fetches records from one node for a {@link ShareSubscription}, and sends the client's acknowledgements there. Each fetch opens a new share
+ * session, which keeps the locks. Acknowledgements go in separate requests, one at a time.
  */
 final class ShareLine {
 
@@ -54,7 +54,7 @@ final class ShareLine {
     private Uuid topic = Uuid.ZERO_UUID;
     private List<Said> said = new ArrayList<>();
 
-    /** Of the next answer; 0 without a session. */
+    /** The session epoch of the next acknowledgement; 0 without a session. */
     private int epoch;
 
     private boolean isFetching;
@@ -83,7 +83,7 @@ final class ShareLine {
         if (!said.isEmpty() && epoch > 0) {
             acknowledge(epoch);
         } else if (!isFetching && !said.isEmpty()) {
-            fetch(NOTHING); // for the session that answers need
+            fetch(NOTHING); // opens the session that acknowledgements need
         } else if (!isFetching && !partitions.isEmpty() && member.isHungry()) {
             fetch(member.credit().reserve(MOST_RECORDS, MOST_BYTES, 1));
         }
@@ -129,9 +129,9 @@ final class ShareLine {
     }
 
     /**
-     * An answer as it is to be sent.
+     * A fetch response, encoded for the client.
      *
-     * @param error if there was any
+     * @param error NONE on success
      */
     private record Unpacked(Errors error, int lockMs, List<SharedRecords> parts) {
 
@@ -158,7 +158,7 @@ final class ShareLine {
                 }
             }
         }
-        // What others had is not held back for one that is moving.
+        // An error in one partition does not hold back the records of the others.
         return new Unpacked(parts.isEmpty() ? error : Errors.NONE, answer.acquisitionLockTimeoutMs(), parts);
     }
 
@@ -249,7 +249,7 @@ final class ShareLine {
                 .map(ShareAcknowledgeResponseData.class::cast);
     }
 
-    /** Says what is left to say; then the node gives what is still open to others. */
+    /** Sends the remaining acknowledgements and closes the session. The node then releases the other records to the group. */
     void close() {
         isClosed = true;
         if (epoch > 0) {

@@ -38,7 +38,7 @@ public final class ShareSubscription {
     private static final int LEAVING = -1;
     private static final long AGAIN_MS = 200;
 
-    /** Where records and news go. */
+    /** Receives records and notices for the client. */
     public interface Outlet {
 
         void opened();
@@ -49,14 +49,14 @@ public final class ShareSubscription {
         /** The membership has ended, or never began. */
         void refused(ErrorCode code, String text);
 
-        /** Whether the socket takes no more for now; {@link #goOn} follows. */
+        /** Whether the socket is full. {@link #goOn} is called when it has room again. */
         boolean isFull();
     }
 
     /**
-     * Who wants what.
+     * The parameters of a share subscription.
      *
-     * @param topic as it is now; empty when it is gone
+     * @param topic supplies the current topic; empty if it was deleted
      */
     public record Wish(
             Visitor visitor,
@@ -125,7 +125,7 @@ public final class ShareSubscription {
         findCoordinator();
     }
 
-    /** The first group of a cluster has none before somebody asks for it. */
+    /** The first FindCoordinator request of a cluster also causes the coordinator to be created. */
     private void findCoordinator() {
         FindCoordinatorRequestData request = new FindCoordinatorRequestData().setCoordinatorKeys(List.of(wish.group()));
         apis.ask(wish.visitor(), FIND_VERSION, request).onComplete(found -> {
@@ -145,20 +145,20 @@ public final class ShareSubscription {
         lines.values().forEach(ShareLine::turn);
     }
 
-    /** Others get what is open at once. */
+    /** Leaves the group. Other members get the open records at once. */
     public void close() {
         if (!closed) {
             closed = true;
             vertx.cancelTimer(timer);
             lines.values().forEach(ShareLine::close);
             if (epoch > 0) {
-                // If the coordinator does not hear it, it misses the member before long.
+                // If this request is lost, the session timeout removes the member.
                 Future<ShareGroupHeartbeatResponseData> unused = heartbeat(LEAVING);
             }
         }
     }
 
-    /** What the client says of records of one partition. Durable when it completes; fails with an {@code ApiException}. */
+    /** Acknowledges records of one partition. Completes when that is durable, or fails with an {@code ApiException}. */
     public Future<Void> answer(int partition, List<Long> offsets, ShareAnswer as) {
         return lines.values().stream()
                 .filter(line -> line.holds(partition))
@@ -236,7 +236,7 @@ public final class ShareSubscription {
         }
     }
 
-    /** Each leader is asked for the partitions that it leads; looked at with each heartbeat, and when one says that it leads no more. */
+    /** Assigns each partition to its leader's line. It runs after each heartbeat, and when a node reports that it no longer leads. */
     void spread() {
         Optional<TopicImage> topic = wish.topic().get();
         if (topic.isEmpty()) {

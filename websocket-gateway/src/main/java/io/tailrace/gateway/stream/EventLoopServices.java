@@ -9,7 +9,7 @@ import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.log.Tails;
 import io.vertx.core.Vertx;
 
-/** What the subscriptions and publishers of one event loop share. */
+/** The services that the subscriptions and publishers of one event loop share. */
 public record EventLoopServices(
         Vertx vertx,
         LogReads reads,

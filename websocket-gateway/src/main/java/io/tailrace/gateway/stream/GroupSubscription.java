@@ -25,13 +25,13 @@ public final class GroupSubscription implements GatewayMember.Listener {
     private final GroupOutlet outlet;
     private final GatewayMember member;
 
-    /** What there is to tell beside records. */
+    /** Receives the group's notices for the client. */
     public interface GroupOutlet {
 
-        /** @param withinMs the partitions shall be released in this time; 0 if they are somebody else's already */
+        /** @param withinMs the time in which to release the partitions; 0 if other members already own them */
         void revoked(Set<Integer> partitions, long withinMs);
 
-        /** There is no such membership, and no subscription any more. */
+        /** The membership has failed, and the subscription has ended. */
         void refused(ErrorCode code, String text);
     }
 
@@ -61,12 +61,12 @@ public final class GroupSubscription implements GatewayMember.Listener {
         member.start();
     }
 
-    /** Leaves the group; the host is closed by whoever made it. */
+    /** Leaves the group. The creator of the host closes the host. */
     public void close() {
         member.close();
     }
 
-    /** The client is done with these. */
+    /** The client has released these partitions. */
     public void release(Set<Integer> partitions) {
         member.release(partitions);
     }

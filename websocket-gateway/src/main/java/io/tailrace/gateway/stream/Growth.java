@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
 
-/** Tells subscriptions to whole topics of partitions that are added to these. One event loop; many images in a row are looked at once. */
+/** Notifies subscriptions to whole topics of added partitions. It handles a burst of cluster images as one. Belongs to one event loop. */
 public final class Growth {
 
     private final MetadataView metadata;
@@ -44,7 +44,7 @@ public final class Growth {
 
     private void look() {
         ClusterImage image = metadata.image();
-        // A subscription that is told may end, and take itself away.
+        // Iterates over copies, as a notified subscription may end and remove itself.
         for (Uuid topicId : List.copyOf(followers.keySet())) {
             image.topic(topicId).ifPresent(topic -> List.copyOf(followers.getOrDefault(topicId, Set.of()))
                     .forEach(follower -> follower.grow(topic.partitions().size())));

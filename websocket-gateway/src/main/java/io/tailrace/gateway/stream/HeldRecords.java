@@ -6,17 +6,18 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 
 /**
- * Records that slow clients of this process have not taken yet. What several of them wait for is in memory once, and counts once. Any thread.
+ * Counts the records that wait for slow clients of this process. Records that several clients wait for are in memory once, and count once.
+ * Thread-safe.
  *
- * <p>When there is too much of it, no subscription gets further records until some are sent, or connections that take nothing are closed.
+ * <p>Above the limit, no subscription gets further records until some are sent or stalled connections are closed.
  */
 final class HeldRecords {
 
-    /** The process has one heap, whatever runs in it. */
+    /** One budget for the whole process. */
     static final HeldRecords OF_THIS_PROCESS =
             new HeldRecords(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 8));
 
-    /** Smaller chunks take less than the connection itself. */
+    /** Smaller chunks are not counted, as they take less memory than their connection. */
     private static final int LEAST_BYTES = 16 * 1024;
 
     private final long mostBytes;
@@ -27,7 +28,7 @@ final class HeldRecords {
         this.mostBytes = mostBytes;
     }
 
-    /** Another client waits for these; to be followed by {@link #release}. */
+    /** Counts another client that waits for these records. Each call needs a matching {@link #release}. */
     void hold(Buffer records) {
         if (records.length() >= LEAST_BYTES) {
             synchronized (this) {

@@ -8,7 +8,7 @@ import io.tailrace.gateway.session.Position;
 import io.vertx.core.buffer.Buffer;
 import java.util.Map;
 
-/** Where a subscription's output goes: a socket, in the words of its protocol. Nothing here may call back into the subscription. */
+/** Writes a subscription's output to a socket, in that socket's protocol. Implementations must not call back into the subscription. */
 public interface Outlet {
 
     /** The starts are known. */
@@ -17,7 +17,7 @@ public interface Outlet {
     /** Another partition is read as well, from here on. */
     void added(int partition, Position position);
 
-    /** Records. The chunk's body is shared with others, and only to be read. */
+    /** Delivers records. The chunk's body is shared, and must not be changed. */
     void deliver(int partition, Chunk<Buffer> chunk);
 
     void gap(int partition, long fromOffset, long toOffset, GapReason reason);
@@ -27,6 +27,6 @@ public interface Outlet {
     /** The topic is gone, and the subscription with it. */
     void gone();
 
-    /** Whether the socket takes no more for now; whoever says so must bring {@link SubscriptionHost#socketDrained} later. */
+    /** Whether the socket is full. After returning true, the outlet must call {@link SubscriptionHost#socketDrained} when it has room. */
     boolean isFull();
 }

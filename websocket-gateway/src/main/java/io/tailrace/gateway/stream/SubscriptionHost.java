@@ -47,7 +47,7 @@ public final class SubscriptionHost implements TailMember {
     private final Outlet outlet;
     private final SubscriptionMachine<Buffer> machine;
 
-    /** What happened while effects were obeyed; null for nothing. */
+    /** Events that arrived while effects were being performed; null if there are none. */
     private @Nullable Deque<SubscriptionEvent<Buffer>> events;
 
     /** Records that the client has not taken yet; null if it has taken all. */
@@ -59,7 +59,7 @@ public final class SubscriptionHost implements TailMember {
     private boolean left;
     private int partitions;
 
-    /** One that wants every record at once. */
+    /** A subscription that gets every record without delay. */
     public SubscriptionHost(EventLoopServices loop, TopicImage topic, View view, Credit credit, Outlet outlet) {
         this(loop, topic, view, Pace.ALL, credit, outlet);
     }
@@ -74,7 +74,7 @@ public final class SubscriptionHost implements TailMember {
         this.machine = new SubscriptionMachine<>(credit, pace);
     }
 
-    /** Has partitions that are added to the topic read as well, from their beginning; before {@link #open}. */
+    /** Also reads partitions that are added later, from their beginning. Call it before {@link #open}. */
     public void follow() {
         partitions = topic.partitions().size();
         loop.growth().add(topic.id(), this);
@@ -93,7 +93,7 @@ public final class SubscriptionHost implements TailMember {
 
     public void open(Map<Integer, StartPoint> starts) {
         if (left) {
-            return; // the client went while the starts were looked for
+            return; // the client disconnected during the look-up of the starts
         }
         opened = true;
         loop.metrics().subscriptions(1);
@@ -107,9 +107,9 @@ public final class SubscriptionHost implements TailMember {
     public record Past(int partition, Chunk<Buffer> chunk) {}
 
     /**
-     * Begins with records that are there already. What there is no credit for, or what the socket does not take, is read again later.
+     * Opens with records that were already found. Those that exceed the credit or the socket's room are read again later.
      *
-     * @param past in the order in which they come; each continues where the one before in its partition ended, the first one at the start
+     * @param past in delivery order; each chunk continues the previous one of its partition, and the first begins at the start
      */
     public void open(Map<Integer, StartPoint> starts, List<Past> past) {
         on(new SubscriptionEvent.SocketFilled<>()); // nothing is read before these
@@ -135,7 +135,7 @@ public final class SubscriptionHost implements TailMember {
         on(new SubscriptionEvent.PartitionsAdded<>(starts));
     }
 
-    /** Reads these no longer. */
+    /** Stops reading these partitions. */
     public void remove(Set<Integer> removed) {
         on(new SubscriptionEvent.PartitionsRemoved<>(removed));
     }
@@ -151,7 +151,7 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    /** Whether the client gets nothing now: it has not taken what it got, or clients like that hold all the memory there is for records. */
+    /** Whether delivery is blocked: the client's socket is full, or slow clients hold all the memory for records. */
     private boolean isFull() {
         if (outlet.isFull()) {
             return true;
@@ -274,7 +274,7 @@ public final class SubscriptionHost implements TailMember {
         }
     }
 
-    /** One that has ended by itself is closed all the same when its connection is. */
+    /** Releases the subscription's resources. It also runs when the connection of an already ended subscription closes. */
     private void leave() {
         releaseHeld();
         if (!left) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Subscriptions at work: what their machines decide is done here. Start reading at {@link io.tailrace.gateway.stream.SubscriptionHost}.
+ * Runs subscriptions: it performs the effects of their state machines. Start reading at {@link io.tailrace.gateway.stream.SubscriptionHost}.
  *
- * <p>Objects belong to the event loop that made them.
+ * <p>Objects belong to the event loop that created them.
  */
 @NullMarked
 package io.tailrace.gateway.stream;

@@ -45,18 +45,18 @@ public final class BacklogDecoder {
     private final List<Sink> others = new ArrayList<>();
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
 
-    /** How many of the sinks the scan has come to. */
+    /** The number of sinks that the scan has reached. */
     private int reached;
 
-    /** Of those, how many have room. */
+    /** The number of reached sinks that still have room. */
     private int open;
 
     private long bytes;
 
     /**
-     * Somebody who is behind. A value: what equal ones get is the same.
+     * A lagging reader. Equal readers get the same chunk.
      *
-     * @param grant how much the chunk may hold; a first record that is larger still comes
+     * @param grant the chunk's size limit; a larger first record is still included
      */
     public record Reader(View view, Position from, Credit.Grant grant) {}
 
@@ -65,7 +65,7 @@ public final class BacklogDecoder {
         private @Nullable ChunkWriter writer;
         private boolean trusted;
 
-        /** Where it was left, if it was before the end. */
+        /** The position at which the sink stopped, if that was before the end. */
         private @Nullable Position stop;
 
         Sink(Reader reader) {
@@ -78,8 +78,8 @@ public final class BacklogDecoder {
     }
 
     /**
-     * @param readers none before {@code from}; those that stand there believe in its epoch, or in none
-     * @param from where the log was read, of the first of them
+     * @param readers none is before {@code from}, and those at {@code from} have its epoch or none
+     * @param from where the log was read: the first reader's position
      */
     BacklogDecoder(
             PartitionKey partition, Collection<Reader> readers, Position from, List<AbortedTransaction> aborted) {
@@ -90,15 +90,15 @@ public final class BacklogDecoder {
     }
 
     /**
-     * What one pass brought.
+     * The result of one pass.
      *
-     * @param next how far it came; where it began if the batches hold nothing that was asked for
-     * @param chunks from where each reader stands, maybe without a record; nothing for those that did not get on
+     * @param next the position after the pass; the start if the batches contain none of the requested offsets
+     * @param chunks a chunk from each reader's position, possibly without records; readers without progress are absent
      */
     public record Pass(Position next, Map<Reader, Chunk<Buffer>> chunks) {}
 
     /**
-     * Unpacks batches for readers who want records, or gives them out as they are to readers who want that: all of them, or none.
+     * Decodes batches for readers that want records, or slices them for readers that want stored batches. All readers must want the same.
      *
      * @param readers as in {@link #BacklogDecoder}
      */
@@ -157,7 +157,11 @@ public final class BacklogDecoder {
         }
     }
 
-    /** Takes in those who stand at this offset or before. @param at how far the scan has come */
+    /**
+     * Activates the readers at or before this offset.
+     *
+     * @param at the position of the scan
+     */
     private void reach(Position at, long offset) {
         while (reached < sinks.size() && sinks.get(reached).offset() <= offset) {
             Sink sink = sinks.get(reached++);

@@ -4,7 +4,7 @@ package io.tailrace.gateway.wire;
 import io.tailrace.gateway.session.ErrorCode;
 import java.util.OptionalLong;
 
-/** A text from a client that is not a frame, or one that this server does not know. The message is for the client's developer. */
+/** A client's message is not a valid frame, or has an unknown type. The exception's message is for the client's developer. */
 public final class BadFrameException extends RuntimeException {
 
     private final ErrorCode code;
@@ -26,17 +26,17 @@ public final class BadFrameException extends RuntimeException {
         this(ErrorCode.BAD_FRAME, message);
     }
 
-    /** A request with something wrong in it. */
+    /** An invalid request. */
     public static BadFrameException of(String message) {
         return new BadFrameException(message);
     }
 
-    /** The same, about the subscription that the frame was to open. */
+    /** Returns a copy that names the subscription that the frame tried to open. */
     BadFrameException ofSubscription(long named) {
         return new BadFrameException(code, text(), OptionalLong.of(named), OptionalLong.empty());
     }
 
-    /** The same, about the record or commit of that number. */
+    /** Returns a copy that names the sequence number of the record or commit. */
     BadFrameException ofSequence(long named) {
         return new BadFrameException(code, text(), OptionalLong.empty(), OptionalLong.of(named));
     }
@@ -55,7 +55,7 @@ public final class BadFrameException extends RuntimeException {
         return seq;
     }
 
-    /** What to tell the client. */
+    /** Returns the error text for the client. */
     public String text() {
         return String.valueOf(getMessage());
     }

@@ -17,17 +17,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Goes through stored batches and shows what is for readers of committed records: decompresses, leaves out what lies before the position,
- * transaction markers, and records of aborted transactions.
+ * Iterates over the committed records of stored batches. It decompresses them, and skips records before the position, transaction markers and
+ * aborted records.
  *
- * <p>Decompression goes record by record, so that a small batch that unpacks to gigabytes costs no more than what is looked at. For one use,
- * on a worker.
+ * <p>It decompresses record by record, so a small batch that expands to gigabytes costs only as much as is read. It is used once, on a worker.
  */
 final class BatchScan {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
 
-    /** A megabyte of repetition may unpack to a gigabyte. Several records of this size are in memory at a time, in several forms. */
+    /** The largest decompressed record. A megabyte may expand to a gigabyte, and several records are in memory at a time, in several forms. */
     private static final int MOST_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
 
     private final BufferSupplier buffers = BufferSupplier.create();
@@ -35,20 +34,20 @@ final class BatchScan {
     private final Committed committed;
     private Position position;
 
-    /** @param aborted as told by the read */
+    /** @param aborted the aborted transactions that the read returned */
     BatchScan(Position from, List<AbortedTransaction> aborted) {
         this.position = from;
         this.committed = new Committed(aborted);
     }
 
-    /** Is shown records in offset order. */
+    /** Receives records in offset order. */
     interface Visitor {
 
         /** False to stop before this record. */
         boolean visit(Record record);
     }
 
-    /** Behind the last record that was taken, and behind what is for nobody after it. */
+    /** Returns the position after the last accepted record and the skipped offsets that follow it. */
     Position position() {
         return position;
     }

@@ -51,7 +51,7 @@ public final class BinaryFrames {
         return new FrameBytes(12).octet(BATCHES).varint(id).take().getBytes();
     }
 
-    /** The frame as a binary message; null if it is told in text. */
+    /** Returns the frame as a binary message, or null if it is sent as text. */
     public static byte @Nullable [] bytes(ServerFrame frame) {
         return frame instanceof ServerFrame.Published it && it.offset() >= 0
                 ? new FrameBytes(64)
@@ -109,7 +109,7 @@ public final class BinaryFrames {
         return new ClientFrame.Publish(seq, topic, new NewRecord(partition, key, value, List.copyOf(headers)));
     }
 
-    /** Makes no room for what is not there. */
+    /** Reads a message, and allocates no more than the message contains. */
     private record Reader(ByteBuffer in) {
 
         int octet() {

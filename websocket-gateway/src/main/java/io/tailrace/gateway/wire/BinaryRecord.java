@@ -8,7 +8,7 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** A record in the form of {@link BinaryFrames}: its length goes before it, so that a reader can pass over what was added later. */
+/** Writes a record in the form of {@link BinaryFrames}. Its length comes first, so that a reader can skip fields of later versions. */
 final class BinaryRecord {
 
     private BinaryRecord() {}

@@ -12,10 +12,10 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Chunks of one partition in one form, written one after the other. One thread at a time. */
+/** Writes consecutive chunks of one partition in one encoding. Not thread-safe. */
 final class ChunkWriter {
 
-    /** What stands around a record alone in a chunk, or a little more. */
+    /** An upper estimate of the bytes around a single record in a chunk. */
     private static final int AROUND_BYTES = 256;
 
     private static final int MOST_AT_FIRST = 1 << 20;
@@ -26,7 +26,7 @@ final class ChunkWriter {
     private final @Nullable TopicSchemas schemas;
     private final boolean packed;
 
-    /** Made with the first record of a chunk: most chunks are of one, and then it is of the right size. */
+    /** Allocated for the first record of a chunk. Most chunks have one record, so the size then fits. */
     private FrameBytes out = NOTHING;
 
     private Position from;
@@ -43,7 +43,7 @@ final class ChunkWriter {
         this.from = from;
     }
 
-    /** Whether another record, of so many bytes, would be more than one chunk may hold. The first always fits. */
+    /** Whether another record of this size would exceed the grant. The first record always fits. */
     boolean isFull(Credit.Grant grant, long size) {
         return count > 0 && (count >= grant.records() || bytes + size > grant.bytes());
     }
@@ -55,7 +55,7 @@ final class ChunkWriter {
         count(record, size);
     }
 
-    /** As {@link #add}, where another writer of the same encoding has just encoded the same record. */
+    /** Like {@link #add}, but copies the bytes that another writer of the same encoding has just produced for this record. */
     void copy(ChunkWriter other, Record record, long size) {
         if (record instanceof FramedRecord && !Objects.equals(schemas, other.schemas)) {
             add(record, size);
@@ -86,12 +86,12 @@ final class ChunkWriter {
         return count == 0;
     }
 
-    /** Encoded so far. */
+    /** Returns the number of encoded bytes so far. */
     int size() {
         return out.size();
     }
 
-    /** What was added since the last chunk; empty if that is nothing. */
+    /** Returns the records that were added since the last chunk; the chunk may be empty. */
     Chunk<Buffer> take(Position next) {
         Buffer body = count == 0
                 ? Buffer.buffer()

@@ -31,14 +31,14 @@ public final class ClientFrames {
 
     private static final Set<String> RECORD = Set.of("partition", "key", "value", "headers", "encode");
 
-    /** Drawn at random by clients; nobody else is to guess it. */
+    /** Clients choose a session id at random, long enough that it cannot be guessed. */
     private static final Pattern SESSION = Pattern.compile("[A-Za-z0-9_-]{16,64}");
 
     private static final int LONGEST_NAME = 200;
 
     private static final int MOST_LAST = 1_000;
 
-    /** A longer one is taken for that. */
+    /** The maximum sampling interval. A longer one is reduced to it. */
     private static final long LONGEST_PAUSE_MS = 3_600_000;
 
     private ClientFrames() {}
@@ -52,7 +52,7 @@ public final class ClientFrames {
         }
     }
 
-    /** Names what was refused, so that the client knows who waits in vain. */
+    /** Adds the frame's id or sequence number to the error, so that the client knows which request failed. */
     private static BadFrameException about(JsonFields fields, BadFrameException bad) {
         Object type = fields.any("type");
         if (("sub".equals(type) || "share".equals(type) || "watch".equals(type))
@@ -145,7 +145,7 @@ public final class ClientFrames {
         return session;
     }
 
-    /** Operators read it in lists and logs. */
+    /** Checks a client's name, which operators see in lists and logs. */
     private static String name(String name) {
         if (name.isBlank() || name.length() > LONGEST_NAME || name.chars().anyMatch(Character::isISOControl)) {
             throw new BadFrameException(
@@ -164,7 +164,7 @@ public final class ClientFrames {
                 return id;
             }
         } catch (NumberFormatException notOurs) {
-            // said below
+            // reported below
         }
         throw new BadFrameException(ErrorCode.INVALID_TOKEN, "not a producer of this server");
     }
@@ -210,7 +210,7 @@ public final class ClientFrames {
                 fields.has("decode") ? Optional.of(fields.truth("decode")) : Optional.empty());
     }
 
-    /** What others see beside a subscriber, as JSON text. */
+    /** Parses a subscriber's presence data, and returns it as JSON text. */
     public static String presence(String text) {
         return presence(JsonFields.parse(text));
     }
@@ -220,7 +220,7 @@ public final class ClientFrames {
         return presence.has("data") ? PresenceJson.of(presence) : PresenceJson.NONE;
     }
 
-    /** As in a filter; null for none. */
+    /** Parses a key in the same forms as a filter does; null for none. */
     public static @Nullable ByteBuffer key(@Nullable Object key) {
         return key == null ? null : Filters.bytes("key", key);
     }
@@ -239,7 +239,7 @@ public final class ClientFrames {
                 fields.has("everyMs") ? OptionalLong.of(fields.number("everyMs")) : OptionalLong.empty());
     }
 
-    /** How a subscriber wants to be told, in words. */
+    /** Parses the delivery mode of a subscription. */
     public static Pace pace(String mode, OptionalLong everyMs) {
         if (everyMs.isPresent() != mode.equals("sample")) {
             throw new BadFrameException("\"everyMs\" belongs to mode \"sample\", which needs it");
@@ -258,7 +258,7 @@ public final class ClientFrames {
         return partitions;
     }
 
-    /** By offsets or by tokens; of a token the offset and its epoch count. */
+    /** Parses a commit of offsets or of resume tokens. A token supplies its offset and epoch. */
     private static ClientFrame commit(JsonFields fields) {
         Map<Integer, Position> offsets = new TreeMap<>();
         if (fields.has("offsets")) {
@@ -301,7 +301,7 @@ public final class ClientFrames {
         throw badFrom();
     }
 
-    /** The newest records, and then those that come. */
+    /** A start with the newest records, followed by live ones. */
     private static From last(long count) {
         if (count < 1 || count > MOST_LAST) {
             throw new BadFrameException("\"last\" must be from 1 to " + MOST_LAST);
@@ -309,12 +309,12 @@ public final class ClientFrames {
         return new From.Last((int) count);
     }
 
-    /** A filter as JSON text; all records without one. */
+    /** Parses a filter from JSON text; null matches all records. */
     public static Filter filter(@Nullable String text) {
         return Filters.parse(text);
     }
 
-    /** For an address: a name, or an object as JSON text. */
+    /** Parses a start from a query parameter: a name, or an object as JSON text. */
     public static From fromText(String text) {
         return text.startsWith("{") ? from(JsonFields.parse(text).object()) : from(text);
     }
@@ -328,7 +328,7 @@ public final class ClientFrames {
         };
     }
 
-    /** Tokens as texts. */
+    /** Parses resume tokens. */
     public static From.Tokens tokens(List<?> texts) {
         List<ResumeToken> tokens = new ArrayList<>(texts.size());
         for (Object text : texts) {

@@ -10,8 +10,8 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
- * Tells which stored batches are for readers of committed records: not transaction markers, and not what an aborted transaction wrote. To be
- * asked about each batch of one read, in offset order.
+ * Selects the stored batches for readers of committed records: no transaction markers and no aborted batches. Call it for each batch of one
+ * read, in offset order.
  */
 public final class Committed {
 
@@ -19,7 +19,7 @@ public final class Committed {
     private final Set<Long> aborting = new HashSet<>();
     private int abortedSeen;
 
-    /** @param aborted as told by the read */
+    /** @param aborted the aborted transactions that the read returned */
     public Committed(List<AbortedTransaction> aborted) {
         this.aborted = aborted;
     }

@@ -33,9 +33,9 @@ public final class ConflatingDecoder {
     private record Kept(Record record, long size) {}
 
     /**
-     * @param from where the reader stands
-     * @param grant how much the chunk may hold; a first record that is larger still comes
-     * @param aborted as told by the read
+     * @param from the reader's position
+     * @param grant the chunk's size limit; a larger first record is still included
+     * @param aborted the aborted transactions that the read returned
      */
     public ConflatingDecoder(
             PartitionKey partition, View view, Position from, Credit.Grant grant, List<AbortedTransaction> aborted) {
@@ -46,7 +46,7 @@ public final class ConflatingDecoder {
         this.writer = new ChunkWriter(partition, view, from);
     }
 
-    /** One chunk; empty if nothing moved on. */
+    /** Returns one chunk, or none if the position has not advanced. */
     public List<Chunk<Buffer>> decode(ByteBuffer batches) {
         scan.run(batches, this::take);
         if (scan.position().offset() == start.offset()) {

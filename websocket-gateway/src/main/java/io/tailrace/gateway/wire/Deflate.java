@@ -18,27 +18,27 @@ import java.util.zip.Deflater;
  */
 public final class Deflate {
 
-    /** Less than this hardly shrinks, and goes in a stored block. */
+    /** Smaller bodies hardly shrink, and go in a stored block. */
     static final int LEAST_BYTES = 128;
 
-    /** What ends a flushed piece and is left out on the wire (RFC 7692, section 7.2.1): an empty stored block, but for its first byte. */
+    /** The end of a flushed piece that is omitted on the wire (RFC 7692, section 7.2.1): an empty stored block, except its first byte. */
     private static final int FLUSH_BYTES = 4;
 
     private static final int STORED_HEAD_BYTES = 5;
     private static final int STORED_BYTES_MAX = 0xFFFF;
 
-    /** Taken and given at a time: some garbage collectors cannot run in the meantime. */
+    /** The bytes per call of the deflater, as some garbage collectors cannot run during a call. */
     private static final int SLICE_BYTES = 256 * 1024;
 
-    /** Room for the end of a flush, so that it is not begun twice. */
+    /** Room for the end of a flush, so that the deflater does not start the flush twice. */
     private static final int LEAST_ROOM = 16;
 
-    /** Each holds a quarter of a megabyte off the heap. No more are kept than workers are likely to use at a time. */
+    /** Idle deflaters. Each holds a quarter of a megabyte off the heap, so the pool has only as many as workers are likely to use at once. */
     private static final BlockingQueue<Deflater> IDLE = new ArrayBlockingQueue<>(8);
 
     private Deflate() {}
 
-    /** The piece for these bytes: the end of a message, or a whole one. */
+    /** Compresses bytes to a piece that ends a message or is a whole one. */
     static Buffer packed(Buffer body) {
         byte[] bytes = body.getBytes();
         if (bytes.length >= LEAST_BYTES) {
@@ -84,13 +84,17 @@ public final class Deflate {
         return wrapped(out, size - FLUSH_BYTES);
     }
 
-    /** What is kept for slow sockets is not much longer than it has to be. */
+    /** Wraps bytes, or copies them if the array is much too long, as slow sockets keep the buffer. */
     private static Buffer wrapped(byte[] bytes, int length) {
         boolean fits = length <= bytes.length && length > bytes.length / 2;
         return BufferInternal.buffer(Unpooled.wrappedBuffer(fits ? bytes : Arrays.copyOf(bytes, length), 0, length));
     }
 
-    /** A stored block: what is to be said stands in it as it is. @param head at most 65,535 bytes */
+    /**
+     * Wraps bytes in a stored, uncompressed block.
+     *
+     * @param head at most 65,535 bytes
+     */
     public static byte[] stored(byte[] head) {
         if (head.length > STORED_BYTES_MAX) {
             throw new IllegalArgumentException("a stored block has at most " + STORED_BYTES_MAX + " bytes");

@@ -8,19 +8,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients offer in {@code Sec-WebSocket-Extensions} (RFC 6455, section 9.1), as far as it is {@code permessage-deflate} (RFC 7692) without memory
- * from one message to the next: only then is the compressed form of a message the same for all who get it, and costs a connection nothing.
+ * Checks a client's {@code Sec-WebSocket-Extensions} (RFC 6455, section 9.1) for {@code permessage-deflate} (RFC 7692) without context
+ * takeover. Only then is a compressed message the same for all receivers, and a connection needs no compressor of its own.
  */
 public final class DeflateOffer {
 
-    /** What is answered to an offer that is accepted. */
+    /** The response to an accepted offer. */
     public static final String ANSWER = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
 
     private static final String NAME = "permessage-deflate";
 
     private DeflateOffer() {}
 
-    /** @param header all values of it, with commas; null if there is none */
+    /** @param header all its values, separated by commas; null if it is absent */
     public static boolean isAcceptable(@Nullable String header) {
         return header != null && Arrays.stream(header.split(",")).anyMatch(DeflateOffer::isOne);
     }
@@ -45,9 +45,9 @@ public final class DeflateOffer {
     private static boolean isHonoured(String name, String value) {
         return switch (name) {
             case "server_no_context_takeover", "client_no_context_takeover" -> value.isEmpty();
-            // The client may compress with less; it is not told to.
+            // The client may use a smaller window; the server does not demand one.
             case "client_max_window_bits" -> value.isEmpty() || value.matches("[89]|1[0-5]");
-            // What is here compresses with the widest window only.
+            // The gateway compresses only with the largest window.
             case "server_max_window_bits" -> value.equals("15");
             default -> false;
         };

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** How records are written; the same bytes go to every subscriber that wants this form. */
 public enum Encoding {
 
-    /** The rest of a data frame, behind what differs from one subscriber to the next. */
+    /** The part of a JSON data frame that all subscribers share. */
     JSON_FRAME {
         @Override
         void begin(FrameBytes out, int partition) {
@@ -51,7 +51,7 @@ public enum Encoding {
         }
     },
 
-    /** The rest of a binary data frame, likewise; see {@link BinaryFrames}. */
+    /** The shared part of a binary data frame; see {@link BinaryFrames}. */
     BINARY_FRAME {
         @Override
         void begin(FrameBytes out, int partition) {
@@ -89,7 +89,7 @@ public enum Encoding {
         }
     },
 
-    /** As they are stored, in whole batches that nobody opens here; see {@link StoredBatches}, which writes them. */
+    /** Whole batches as they are stored, without decoding; {@link StoredBatches} writes them. */
     STORED {
         @Override
         void record(FrameBytes out, int partition, Record record, @Nullable Decoded decoded) {
@@ -113,7 +113,11 @@ public enum Encoding {
 
     abstract Buffer end(FrameBytes out, Uuid topicId, int partition, Position next, long timestampMs, long bytes);
 
-    /** A record alone, as JSON. @param preview longer keys and values come as so many of their first bytes, with their full size in {@code truncated} */
+    /**
+     * Encodes a single record as JSON.
+     *
+     * @param preview longer keys and values are cut to this many bytes, with their full size in {@code truncated}
+     */
     static Buffer object(int partition, Record record, @Nullable Decoded decoded, int preview) {
         FrameBytes out = new FrameBytes((int) Math.min(Integer.MAX_VALUE / 2, objectBytes(record, decoded, preview)));
         out.raw("{\"partition\":").number(partition).raw(",");
@@ -123,7 +127,7 @@ public enum Encoding {
         return out.take();
     }
 
-    /** About how long {@link #object} is. */
+    /** Estimates the size of {@link #object}. */
     static long objectBytes(Record record, @Nullable Decoded decoded, int preview) {
         long size = 256L
                 + (decoded == null ? 0 : decoded.bytes(preview))

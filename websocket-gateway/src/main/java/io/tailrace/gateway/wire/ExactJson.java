@@ -14,8 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads JSON in which some values have to stay as they were written: what stands in a field {@code json} becomes a {@link Document}, and an object or array knows its
- * text. Read and written again, a number could lose digits.
+ * Parses JSON and keeps the original text of some values, as rewriting a number could lose digits. The value of a field {@code json} becomes a
+ * {@link Document}, and objects and arrays keep their text.
  */
 final class ExactJson {
 
@@ -26,7 +26,7 @@ final class ExactJson {
     /** The text of a value. */
     record Document(String text) {
 
-        /** As it was written; null for text, and for what was not read here. */
+        /** Returns a value's original text; null for strings and for values that this class did not parse. */
         static @Nullable String of(@Nullable Object value) {
             return switch (value) {
                 case Document it -> it.text;
@@ -39,7 +39,7 @@ final class ExactJson {
         }
     }
 
-    /** Where a value stands: nested ones have most of their text in common. */
+    /** A value's range in the source. Nested values share the source instead of copying it. */
     private record Place(String source, int start, int end) {
 
         String text() {
@@ -73,7 +73,7 @@ final class ExactJson {
         this.parser = parser;
     }
 
-    /** Whether a record has more than text and bytes in it. */
+    /** Whether a record contains JSON values other than strings and bytes. */
     static boolean concerns(JsonObject record) {
         return isWritten(record.getValue("key"))
                 || isWritten(record.getValue("value"))

@@ -14,15 +14,12 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tests of fields in a value that is JSON. Reads on to the end, but makes objects of what is asked for alone: most of a value is about something else. One use
- * for each value.
- */
+/** Tests the fields of a JSON value. It parses the whole value, but creates objects only for the tested fields. An instance serves one value. */
 final class FieldTests {
 
     private static final JsonFactory FACTORY = new JsonFactory();
 
-    /** What a path leads to if that is no plain value. */
+    /** Stands for an object or array at the end of a path. */
     private static final Object STRUCTURE = new Object();
 
     /** Decoders write a number as text if JavaScript would round it. */
@@ -45,7 +42,7 @@ final class FieldTests {
         this.hold = new boolean[tests.size()];
     }
 
-    /** Whether all hold. A value that is not JSON has no fields, and so none that fits. */
+    /** Whether all tests hold. A value that is not JSON has no fields, so they fail. */
     static boolean fit(List<FieldTest> tests, @Nullable ByteBuffer value) {
         return fit(tests, value, false);
     }
@@ -75,7 +72,7 @@ final class FieldTests {
         }
     }
 
-    /** @param asked those whose path has led here in {@code depth} steps */
+    /** @param asked the tests with a path that matches the first {@code depth} steps */
     private void read(int depth, boolean[] asked) throws IOException {
         JsonToken token = parser.currentToken();
         boolean isStructure = token.isStructStart();
@@ -132,7 +129,7 @@ final class FieldTests {
         };
     }
 
-    /** A field that is not there fits nothing, also not "ne". */
+    /** A missing field fails every test, including "ne". */
     private boolean allHold() {
         for (boolean one : hold) {
             if (!one) {

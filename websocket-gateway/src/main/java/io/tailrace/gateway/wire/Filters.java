@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads filters as clients write them. */
+/** Parses the filters that clients send. */
 final class Filters {
 
-    /** Evaluated for each record: what a client may have us do for one is bounded. */
+    /** Limits the work that a client's filter causes for each record. */
     private static final int MOST_TESTS = 16;
 
     private static final int LONGEST_PATH = 200;
@@ -99,7 +99,7 @@ final class Filters {
         return value;
     }
 
-    /** For an address: the filter as JSON text. */
+    /** Parses a filter from the JSON text of a query parameter. */
     static Filter parse(@Nullable String text) {
         return text == null || text.isEmpty()
                 ? Filter.ALL

@@ -18,7 +18,7 @@ final class FrameBytes {
     private byte[] bytes;
     private int size;
 
-    /** @param sizeBytes about what will be written */
+    /** @param sizeBytes the estimated size of the frame */
     FrameBytes(int sizeBytes) {
         this.bytes = new byte[sizeBytes];
     }
@@ -39,7 +39,7 @@ final class FrameBytes {
         return this;
     }
 
-    /** Not negative, but for one that is meant as 64 bits. */
+    /** Writes an unsigned varint. A negative value is written as 64 bits. */
     FrameBytes varint(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
@@ -53,7 +53,7 @@ final class FrameBytes {
         return (Long.SIZE - Long.numberOfLeadingZeros(value | 1) + 6) / 7;
     }
 
-    /** Length and one more, then the bytes; 0 if there are none. */
+    /** Writes the length plus one, then the bytes; 0 for null. */
     FrameBytes blob(@Nullable ByteBuffer value) {
         if (value == null) {
             return octet(0);
@@ -106,7 +106,7 @@ final class FrameBytes {
                 .raw("\"}");
     }
 
-    /** Writes what needs no second look, as most text does not: ASCII, and nothing of it escaped. False if it is not so, and nothing is written. */
+    /** The fast path for most text: ASCII without characters to escape. For other text it writes nothing and returns false. */
     private boolean plain(ByteBuffer value) {
         int length = value.remaining();
         room(length + 2);
@@ -150,7 +150,7 @@ final class FrameBytes {
         bytes[size++] = HEX[control & 15];
     }
 
-    /** Writes what stands in another one from {@code start} on. */
+    /** Appends the bytes of another frame from {@code start} on. */
     FrameBytes append(FrameBytes other, int start) {
         int length = other.size - start;
         room(length);
@@ -163,7 +163,7 @@ final class FrameBytes {
         return size;
     }
 
-    /** Gives the bytes away: nothing more may be written. */
+    /** Hands over the bytes without a copy. Nothing may be written afterwards. */
     Buffer take() {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes, 0, size));
     }

@@ -7,10 +7,10 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
 /**
- * Unpacks messages that clients have compressed (RFC 7692), each by itself, as {@link DeflateOffer} has it. How much comes out is bounded, and not by
- * what went in: a thousand times as much can be in it.
+ * Decompresses client messages (RFC 7692), each on its own, as {@link DeflateOffer} negotiates. It limits the size of the output, which can be
+ * a thousand times that of the input.
  *
- * <p>One for each event loop, and of that thread.
+ * <p>Each event loop has one instance, for its own thread.
  */
 public final class Inflate {
 
@@ -19,10 +19,10 @@ public final class Inflate {
 
     private static final int SLICE_BYTES = 8 * 1024;
 
-    /** A client may end a stream and begin another one in a message (section 7.2.3.4); nobody has a reason to do that often. */
+    /** A client may start a new DEFLATE stream within a message (section 7.2.3.4), but has no reason to do so often. */
     private static final int MOST_STREAMS = 16;
 
-    // What it holds off the heap is freed when it is collected: with the event loop, at the end.
+    // Its off-heap memory is freed when it is garbage collected, after the event loop has ended.
     private final Inflater inflater = new Inflater(true);
     private final byte[] slice = new byte[SLICE_BYTES];
 
@@ -38,13 +38,13 @@ public final class Inflate {
             this.tooLong = tooLong;
         }
 
-        /** Whether there is nothing wrong with it but its length. */
+        /** Whether the message is only too long, and otherwise valid. */
         public boolean isTooLong() {
             return tooLong;
         }
     }
 
-    /** @param mostBytes no more is unpacked, however long it is */
+    /** @param mostBytes decompression stops at this size */
     public byte[] unpacked(byte[] message, int mostBytes) throws BrokenException {
         byte[] in = Arrays.copyOf(message, message.length + END.length);
         System.arraycopy(END, 0, in, message.length, END.length);
@@ -62,7 +62,7 @@ public final class Inflate {
         return out.toByteArray();
     }
 
-    /** Up to the end of the stream, or of what there is of it. */
+    /** Decompresses until the stream or the input ends. */
     private void drain(ByteArrayOutputStream out, int mostBytes) throws BrokenException {
         try {
             for (int more = inflater.inflate(slice); more > 0; more = inflater.inflate(slice)) {

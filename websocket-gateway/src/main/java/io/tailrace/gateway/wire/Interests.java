@@ -10,28 +10,29 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is looked for in a partition: finds the views that show a record. Those that ask for certain keys are found by the key, so that ten
- * thousand readers of a key each cost one look; others are tried one by one.
+ * The index of a partition's views: it finds those that match a record. Views with a key filter are found by key, so ten thousand of them cost
+ * one look-up. The others are tested one by one.
  *
- * <p>Most often one view looks for a key, and by nothing else: it is found with few steps, as of ten thousand of them none is in a cache.
+ * <p>The common case is one view per key and no other test. It takes few memory accesses, as most of ten thousand views are not in the CPU
+ * cache.
  *
- * <p>Changed by one thread at a time while a worker may look; the worker may or may not see the change, and sees all that did not change.
+ * <p>One thread at a time may change the index while a worker reads it. The worker may miss the change, but sees all unchanged entries.
  */
 public final class Interests {
 
-    /** The first one that asked for a key, or for keys that begin so. It stays until all are gone that came behind it. */
+    /** The first interest in each key or prefix. It stays until all later interests in that entry are removed. */
     private final KeyIndex<Interest> byKey = new KeyIndex<>();
 
     private final Map<View, Interest> others = new ConcurrentHashMap<>();
 
-    /** How often batches are asked for as they are stored. */
+    /** The number of views that want batches as they are stored. */
     private int stored;
 
     private static final class Interest {
         private final View view;
         private final boolean asksForKeyOnly;
 
-        /** How often it was added; 0 for one that only leads to others. */
+        /** How often the view was added; 0 if this entry only links to others. */
         private int times;
 
         /** Others that ask for the same key. */
@@ -66,7 +67,7 @@ public final class Interests {
         }
     }
 
-    /** A view may be added more than once, and is looked for until it was removed as often. */
+    /** Adds a view. It stays until it has been removed as often as it was added. */
     public void add(View view) {
         if (view.showsBatches()) {
             stored++;
@@ -125,12 +126,12 @@ public final class Interests {
         }
     }
 
-    /** Whether somebody wants batches as they are stored. */
+    /** Whether any view wants batches as they are stored. */
     boolean wantBatches() {
         return stored > 0;
     }
 
-    /** Whether somebody wants what is in the batches. */
+    /** Whether any view wants decoded records. */
     boolean wantRecords() {
         return !others.isEmpty() || !byKey.isEmpty();
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads fields of an object that a stranger wrote; says what is wrong with it by {@link BadFrameException}. */
+/** Reads the fields of an untrusted JSON object, and throws {@link BadFrameException} for invalid ones. */
 record JsonFields(JsonObject object) {
 
     static JsonFields parse(String text) {
@@ -27,7 +27,7 @@ record JsonFields(JsonObject object) {
         throw new BadFrameException("not a JSON object");
     }
 
-    /** Refuses what this server would have to ignore. */
+    /** Rejects unknown fields. */
     JsonFields only(Set<String> known) {
         for (String name : object.fieldNames()) {
             if (!known.contains(name)) {

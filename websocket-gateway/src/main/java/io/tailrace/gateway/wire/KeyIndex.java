@@ -25,16 +25,16 @@ final class KeyIndex<T> {
     private final Map<ByteBuffer, T> whole = new ConcurrentHashMap<>();
     private final Map<ByteBuffer, T> begun = new ConcurrentHashMap<>();
 
-    /** How many beginnings have a length. */
+    /** The number of prefixes of each length. */
     private final Map<Integer, Integer> counts = new TreeMap<>();
 
     /** In ascending order. */
     private volatile int[] lengths = NONE;
 
-    /** A key, or what keys begin with. */
+    /** An exact key or a prefix. */
     record Entry(ByteBuffer text, boolean isWhole) {}
 
-    /** Under which entries to look for a filter: each record that it shows fits one of them. Empty if it shows records of any key. */
+    /** Returns the entries under which a filter is indexed. Every matching record fits one of them. Empty if the filter allows any key. */
     static List<Entry> entries(Filter filter) {
         ByteBuffer key = filter.key();
         ByteBuffer beginning = filter.keyPrefix();
@@ -86,18 +86,18 @@ final class KeyIndex<T> {
         }
     }
 
-    /** What is about this very key. */
+    /** Returns the value for this exact key. */
     @Nullable
     T of(ByteBuffer key) {
         return whole.isEmpty() ? null : whole.get(key);
     }
 
-    /** For {@link #of(ByteBuffer, int)}: those that are longer than a key find nothing for it. */
+    /** Returns the prefix lengths for {@link #of(ByteBuffer, int)}. Lengths beyond a key's own find nothing. */
     int[] lengths() {
         return lengths;
     }
 
-    /** What is about keys that begin with so many bytes of this one. */
+    /** Returns the value for this key's prefix of the given length. */
     @Nullable
     T of(ByteBuffer key, int length) {
         return length > key.remaining() ? null : begun.get(key.slice(key.position(), length));

@@ -72,7 +72,7 @@ final class NewRecords {
         };
     }
 
-    /** Of a header in an object; one of the name {@code json} is as good as any. */
+    /** Parses a header value in an object. The header name {@code json} has no special meaning. */
     private static byte @Nullable [] header(@Nullable Object value) {
         return bytes("headers", value instanceof ExactJson.Document it ? ExactJson.parse(it.text()) : value);
     }

@@ -4,8 +4,8 @@ package io.tailrace.gateway.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text that is in everything an expression fits: to look for it first costs a tenth of trying the expression. Reads only what is plain: letters one after the
- * other, classes in brackets, dots, anchors and repetitions. Of any other expression it knows nothing.
+ * Extracts a literal text that every match of a regular expression contains. Searching for it first costs a tenth of running the expression.
+ * It supports only simple expressions: literals, bracketed classes, dots, anchors and repetitions.
  */
 final class RequiredText {
 
@@ -13,10 +13,10 @@ final class RequiredText {
 
     private RequiredText() {}
 
-    /** Escapes that stand for a character of some kind, or for a place. */
+    /** The escapes for character classes and word boundaries. */
     private static final String KINDS = "dDsSwWbB";
 
-    /** The longest one; null if there is none. */
+    /** Returns the longest required text; null if there is none. */
     static @Nullable String of(String expression) {
         String longest = "";
         StringBuilder run = new StringBuilder();
@@ -36,7 +36,7 @@ final class RequiredText {
                     return null;
                 }
             } else if ("*+?{".indexOf(character) >= 0) {
-                // What is repeated may be there more than once, or not at all.
+                // A repeated character may occur any number of times, so it is not required.
                 run.setLength(Math.max(0, run.length() - 1));
                 longest = longer(longest, run);
                 at = character == '{' ? expression.indexOf('}', at) : at;
@@ -56,7 +56,7 @@ final class RequiredText {
         return longest.length() < SHORTEST ? null : longest;
     }
 
-    /** A bracket may stand for itself at the beginning of a class. -1 for one that is not plain. */
+    /** Returns the end of a character class, or -1 if the class is not simple. A bracket at its start is a literal. */
     private static int endOfClass(String expression, int start) {
         int first = start + (expression.startsWith("[^", start) ? 2 : 1);
         int end = expression.indexOf(']', first + 1);

@@ -59,20 +59,20 @@ public final class SearchScan {
     }
 
     /**
-     * What to look through.
+     * The range to search.
      *
-     * @param until no record from there on is looked at
-     * @param roomBytes matches come with their JSON until it takes so much
+     * @param until the first offset that is not searched
+     * @param roomBytes matches include their JSON until it reaches this size
      */
     public record Part(PartitionKey partition, Position from, long until, long roomBytes) {}
 
     /**
-     * What was in some batches.
+     * The result of scanning some batches.
      *
-     * @param next where to read on
-     * @param bytes of the records looked at, unpacked
-     * @param foundBytes of the matches as JSON, with or without it about as much
-     * @param firstMs time of the first record looked at; {@link Range#UNKNOWN} if there was none
+     * @param next where to continue
+     * @param bytes the decompressed size of the scanned records
+     * @param foundBytes the size of the matches as JSON, estimated for those without it
+     * @param firstMs the timestamp of the first scanned record; {@link Range#UNKNOWN} if there was none
      */
     public record Seen(
             List<Match> matches, Position next, long records, long bytes, long foundBytes, long firstMs, long lastMs) {}

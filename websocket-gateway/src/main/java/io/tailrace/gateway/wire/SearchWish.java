@@ -11,14 +11,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client searches for.
+ * A client's search request.
  *
- * @param text anywhere in a record; null for any
- * @param partitions all if there are none
- * @param rest where an earlier answer ended
- * @param preview how many bytes of a long key or value are wanted
- * @param binary whether values that are not text are returned untested: the client decodes them
- * @param decode whether records that name a schema are tested and returned as JSON too
+ * @param text a text to find anywhere in a record; null for any record
+ * @param partitions empty for all
+ * @param rest where an earlier response ended
+ * @param preview how many bytes of a long key or value to return
+ * @param binary whether values that are not text are returned untested, for the client to decode
+ * @param decode whether records that name a schema are also tested and returned as JSON
  */
 public record SearchWish(
         Filter filter,
@@ -34,7 +34,7 @@ public record SearchWish(
     private static final int USUAL_LIMIT = 50;
     private static final int MOST_AT_ONCE = 1000;
 
-    /** Of a preview; without one, records come whole. */
+    /** The maximum size of a preview. Without a preview, records are returned whole. */
     private static final int MOST_PREVIEW_BYTES = 1 << 20;
 
     public static final int WHOLE = Integer.MAX_VALUE;

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Writes frames of {@code tailrace.v1.json}, but for records. */
+/** Writes the frames of {@code tailrace.v1.json}, except records. */
 public final class ServerFrames {
 
     private ServerFrames() {}
@@ -110,7 +110,7 @@ public final class ServerFrames {
         return more == 0 ? frame : frame.put("more", more);
     }
 
-    /** As others see it. */
+    /** Encodes a member for presence lists. */
     public static JsonObject member(Member member) {
         JsonObject json = new JsonObject()
                 .put("member", member.id())

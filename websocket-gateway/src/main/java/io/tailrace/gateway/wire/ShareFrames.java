@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Reads what members of share groups say. */
+/** Parses the frames that members of share groups send. */
 final class ShareFrames {
 
-    /** As many as are sent ahead of answers, and more. */
+    /** More than a client can hold unacknowledged. */
     private static final int MOST_OFFSETS = 10_000;
 
     private ShareFrames() {}

@@ -43,7 +43,7 @@ public final class SharedDecoder {
     private final Map<Encoding, ChunkWriter> encoded = new EnumMap<>(Encoding.class);
     private long bytes;
 
-    /** @param chunk how much one chunk may hold; a first record that is larger still comes */
+    /** @param chunk the size limit of a chunk; a larger first record is still included */
     public SharedDecoder(
             PartitionKey partition,
             Interests interests,
@@ -59,15 +59,15 @@ public final class SharedDecoder {
     }
 
     /**
-     * What one pass brought.
+     * The result of one pass.
      *
-     * @param next how far it came, for everybody but those in {@code left}; where it began if nothing moved on
-     * @param chunks by view, in offset order; nothing for views that show none of the records
-     * @param left views that were given up, and how far they came
+     * @param next the position after the pass, for all views except those in {@code left}; the start if the pass made no progress
+     * @param chunks the chunks of each view, in offset order; views without matching records are absent
+     * @param left the views that were dropped from the pass, with their positions
      */
     public record Pass(Position next, Map<View, List<Chunk<Buffer>>> chunks, Map<View, Position> left) {}
 
-    /** What there is for one view: most often one chunk. */
+    /** The output for one view, usually one chunk. */
     private static final class Output {
         private final ChunkWriter writer;
         private @Nullable List<Chunk<Buffer>> full;
@@ -83,7 +83,7 @@ public final class SharedDecoder {
             full.add(writer.take(next));
         }
 
-        /** @param next behind the last chunk */
+        /** @param next the position after the last chunk */
         List<Chunk<Buffer>> end(Position next) {
             List<Chunk<Buffer>> before = full;
             if (before == null) {
@@ -96,7 +96,7 @@ public final class SharedDecoder {
         }
     }
 
-    /** @param batches of the log; those who want them as they are keep them */
+    /** @param batches the stored batches; chunks for views of stored batches keep a reference to them */
     public Pass decode(ByteBuffer batches) {
         boolean forwards = interests.wantBatches();
         if (forwards && !interests.wantRecords()) {
@@ -111,7 +111,7 @@ public final class SharedDecoder {
             StoredBatches stored = new StoredBatches(partition, batches, from, aborted, next.offset());
             chunks.putAll(forward(stored));
             if (stored.end().offset() < next.offset()) {
-                left.put(View.STORED, stored.end()); // the pass ends within a batch, and that comes whole or not at all
+                left.put(View.STORED, stored.end()); // the pass ends within a batch, which can only be sent whole
             }
         }
         return new Pass(next, chunks, left);

@@ -17,18 +17,18 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that a member of a share group has got of one partition.
+ * The records that a member of a share group has acquired from one partition.
  *
  * @param json {@code [{"deliveries":1,"record":{...}}, ...]}
- * @param bytes of keys, values and headers
- * @param gaps offsets that were handed out and have no record
+ * @param bytes the size of keys, values and headers
+ * @param gaps acquired offsets that have no record
  */
 public record SharedRecords(int partition, String json, int count, long bytes, List<Long> gaps) {
 
     /** A response of this size gets no further JSON of decoded records. */
     private static final int MOST_DECODED_BYTES = 16 << 20;
 
-    /** Reads whole batches, of which only some records may be the member's. For workers: it unpacks. */
+    /** Extracts the member's acquired records from whole batches. It decompresses them, so it must run on a worker. */
     public static SharedRecords of(int partition, MemoryRecords batches, List<AcquiredRecords> acquired) {
         return of(partition, batches, acquired, null);
     }
@@ -67,7 +67,7 @@ public record SharedRecords(int partition, String json, int count, long bytes, L
         return new SharedRecords(partition, json, found.size(), bytes, gaps(acquired, found));
     }
 
-    /** 0 if it is not the member's. */
+    /** Returns an offset's delivery count, or 0 if the member has not acquired it. */
     private static int deliveries(long offset, List<AcquiredRecords> acquired) {
         for (AcquiredRecords range : acquired) {
             if (range.firstOffset() <= offset && offset <= range.lastOffset()) {

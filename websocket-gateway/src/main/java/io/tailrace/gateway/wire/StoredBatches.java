@@ -39,10 +39,12 @@ final class StoredBatches {
     private final List<Batch> batches = new ArrayList<>();
 
     /**
-     * @param next behind its last offset
-     * @param records for readers; 0 if it is left out
-     * @param start in the bytes of the read
-     * @param end likewise, exclusive
+     * One batch of the read.
+     *
+     * @param next the position after its last offset
+     * @param records its number of records; 0 if it is omitted
+     * @param start its first byte in the read
+     * @param end the byte after its last one
      */
     private record Batch(long baseOffset, Position next, int records, long timestampMs, int start, int end) {
 
@@ -52,10 +54,10 @@ final class StoredBatches {
     }
 
     /**
-     * @param bytes whole batches of format 2, which is what the log holds; kept, and not to be changed any more
+     * @param bytes whole batches of format 2; the instance keeps them, so the caller must not change them
      * @param from where the log was read
-     * @param aborted as told by the read
-     * @param until batches that reach further, and those behind them, are as if not there
+     * @param aborted the aborted transactions that the read returned
+     * @param until batches that reach beyond this offset, and all later ones, are ignored
      */
     StoredBatches(
             PartitionKey partition, ByteBuffer bytes, Position from, List<AbortedTransaction> aborted, long until) {
@@ -79,10 +81,10 @@ final class StoredBatches {
     }
 
     /**
-     * A piece for each of some who are behind, wherever in the batches they stand. As in {@link BacklogDecoder}, only the first one's place was
-     * checked against the log; who believes in another epoch than the log has at its place gets nothing.
+     * Returns a slice for each lagging reader, at any position in the batches. As in {@link BacklogDecoder}, only the first reader's position
+     * was checked against the log. A reader with another epoch than the log has at its offset gets nothing.
      *
-     * @param readers none before {@code from}; those that stand there believe in its epoch, or in none
+     * @param readers none is before {@code from}, and those at {@code from} have its epoch or none
      */
     static BacklogDecoder.Pass forAll(
             PartitionKey partition,
@@ -100,12 +102,12 @@ final class StoredBatches {
         return new BacklogDecoder.Pass(stored.end(), chunks);
     }
 
-    /** Behind the last batch; where the log was read if there is none. */
+    /** Returns the position after the last batch, or the start of the read if there is none. */
     Position end() {
         return batches.isEmpty() ? from : batches.get(batches.size() - 1).next;
     }
 
-    /** Whether the log was last written before this place in the epoch that the reader believes in. */
+    /** Whether the log's epoch before this position matches the reader's epoch. */
     private boolean confirms(Position at) {
         if (at.leaderEpoch() == Position.NO_EPOCH || at.offset() == from.offset()) {
             return true;
@@ -118,7 +120,7 @@ final class StoredBatches {
         return before.leaderEpoch() == at.leaderEpoch();
     }
 
-    /** Of the first batch that reaches this offset or further. */
+    /** Returns the index of the first batch that ends at or after this offset. */
     private int indexOf(long offset) {
         int low = 0;
         int high = batches.size();
@@ -134,9 +136,9 @@ final class StoredBatches {
     }
 
     /**
-     * The batches from this place on, as many as may be sent together; empty if none is left that is for readers.
+     * Returns the batches from this position on that fit into one chunk; empty if no committed batch is left.
      *
-     * @param grant how much the chunk may hold; a first batch that is larger still comes
+     * @param grant the chunk's size limit; a larger first batch is still included
      */
     Chunk<Buffer> take(Position at, Credit.Grant grant) {
         List<Batch> taken = new ArrayList<>();

@@ -5,13 +5,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
 
-/** Finds a text in UTF-8, whatever the case, without decoding it: each of its characters may be there in a few forms. */
+/** Finds a text in UTF-8 bytes, ignoring case, without decoding them. It compares each character in its few possible forms. */
 final class TextFinder {
 
-    /** By character, the forms it may have. */
+    /** The possible encodings of each character. */
     private final byte[][][] forms;
 
-    /** Bytes with which it may begin: most places are passed over by a look at one. */
+    /** The bytes with which the text can start, so that most positions need only one comparison. */
     private final boolean[] begins = new boolean[256];
 
     /** @param text not empty */
@@ -52,7 +52,7 @@ final class TextFinder {
         return true;
     }
 
-    /** Of the form that is there; 0 if none is. */
+    /** Returns the length of the form at this position, or 0 if none matches. */
     private static int length(byte[][] character, ByteBuffer bytes, int at) {
         for (byte[] form : character) {
             int same = 0;

@@ -9,12 +9,12 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a text, or something that fits an expression between slashes, is anywhere in a record: key, value or headers. Case does not matter. */
+/** Tests whether a record's key, value or headers contain a text, or match a regular expression between slashes. It ignores case. */
 public final class TextTest {
 
     private static final int LONGEST = 1000;
 
-    /** What has to be there; of an expression, that is not all. Null if nothing is known of it. */
+    /** A text that every match contains; for a regular expression it is only a precondition. Null if there is none. */
     private final @Nullable TextFinder plain;
 
     private final @Nullable Pattern pattern;

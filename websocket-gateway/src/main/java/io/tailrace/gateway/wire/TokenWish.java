@@ -12,12 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What somebody asks for who makes a token.
+ * A request for a token.
  *
- * @param user for whom; empty for himself
- * @param topics all if there are none
- * @param keys of the records that the token opens; null for all records
- * @param data JSON object that others see where the bearer is present
+ * @param user the token's user; empty for the caller
+ * @param topics empty for all
+ * @param keys the keys of the records that the token allows; null for all records
+ * @param data a JSON object that other subscribers see in presence lists
  */
 public record TokenWish(
         Optional<String> user,
@@ -38,7 +38,7 @@ public record TokenWish(
 
     private static final Set<String> FIELDS = Set.of("user", "topics", "access", "seconds", "keys", "data");
 
-    /** Reads the body of a request for one. */
+    /** Parses the body of a token request. */
     public static TokenWish parse(String text) {
         JsonFields fields = JsonFields.parse(text.isBlank() ? "{}" : text).only(FIELDS);
         String access = fields.has("access") ? fields.text("access") : "all";
@@ -67,7 +67,10 @@ public record TokenWish(
                 fields.has("data") ? PresenceJson.of(fields) : PresenceJson.NONE);
     }
 
-    /** A text is a whole key, or the beginning of keys if it ends with an asterisk. An object names a whole key whatever it ends with: users may choose their names. */
+    /**
+     * A string is an exact key, or a prefix if it ends with an asterisk. An object always names an exact key, as users may choose names with
+     * an asterisk.
+     */
     private static KeyScope keys(List<?> told) {
         Set<String> whole = new LinkedHashSet<>();
         Set<String> begun = new LinkedHashSet<>();

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/** Tells UTF-8 (RFC 3629: shortest forms only, no surrogates, nothing above U+10FFFF) from other bytes. */
+/** Checks whether bytes are valid UTF-8 (RFC 3629: shortest forms only, no surrogates, nothing above U+10FFFF). */
 public final class Utf8 {
 
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -39,8 +39,8 @@ public final class Utf8 {
     }
 
     /**
-     * Eight bytes at once. Taking a number from each borrows from the next byte only if the byte is below the number, so that the lowest byte that
-     * is found is found rightly, and one that is not there never is.
+     * Tests eight bytes at once. Subtracting from each byte borrows from the next only if the byte is too small. So the lowest hit is always
+     * correct, and there is no hit without a match.
      */
     private static boolean isPlain(long eight) {
         long control = eight - ONES * 0x20;
@@ -49,7 +49,7 @@ public final class Utf8 {
         return ((eight | control | quote | backslash) & HIGHEST_BITS) == 0;
     }
 
-    /** Whether this is no text that people read: other bytes than UTF-8, or control characters beside white space and escapes. */
+    /** Whether the bytes are not readable text: invalid UTF-8, or control characters other than white space and escapes. */
     static boolean isBinary(ByteBuffer bytes) {
         for (int i = bytes.position(); i < bytes.limit(); i++) {
             byte b = bytes.get(i);
@@ -82,7 +82,7 @@ public final class Utf8 {
         return true;
     }
 
-    /** The first bytes, as they are if there are no more; of text, none of a character that is cut in two. */
+    /** Returns at most the first {@code most} bytes. Text is cut at a character boundary. */
     static @Nullable ByteBuffer beginning(@Nullable ByteBuffer bytes, int most) {
         if (bytes == null || bytes.remaining() <= most) {
             return bytes;

@@ -13,12 +13,12 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a log is looked at: which records, in what form. Those who look at it in the same way share the work. A value; its hash, and whether it
- * shows all, are worked out once, as views are looked up for each delivery and asked about each record.
+ * A filter and an encoding. Subscribers with equal views share the work. The hash, and whether the view matches all records, are computed
+ * once, as they are needed for each delivery and record.
  */
 public final class View {
 
-    /** All there is, in the batches that it is stored in. */
+    /** All records, in their stored batches. */
     public static final View STORED = all(Encoding.STORED);
 
     private final Encoding encoding;
@@ -32,7 +32,7 @@ public final class View {
         this(encoding, filter, false);
     }
 
-    /** @param packed whether what is shown is compressed, by {@link Deflate} */
+    /** @param packed whether the output is compressed by {@link Deflate} */
     public View(Encoding encoding, Filter filter, boolean packed) {
         this(encoding, filter, packed, null);
     }

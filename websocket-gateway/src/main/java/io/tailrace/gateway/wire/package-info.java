@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Frames and records as JSON and as server-sent events. Start reading at {@link io.tailrace.gateway.wire.ClientFrames} for what comes
- * in, {@link io.tailrace.gateway.wire.BacklogDecoder} and {@link io.tailrace.gateway.wire.SharedDecoder} for records on their way out.
+ * Encodes and parses frames and records, as JSON, binary messages and server-sent events. Start reading at {@link
+ * io.tailrace.gateway.wire.ClientFrames} for input, and at {@link io.tailrace.gateway.wire.BacklogDecoder} and {@link
+ * io.tailrace.gateway.wire.SharedDecoder} for output.
  *
- * <p>Functions and single-use objects; nothing here knows a socket.
+ * <p>The package has functions and single-use objects, and uses no sockets.
  */
 @NullMarked
 package io.tailrace.gateway.wire;

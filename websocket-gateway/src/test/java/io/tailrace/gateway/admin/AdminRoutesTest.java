@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 final class AdminRoutesTest {
 
-    /** A table that is only looked at asks nobody. */
+    /** The tests only inspect the table, so it needs no services. */
     private static final AdminRoutes ROUTES =
             new AdminRoutes(new AdminRoutes.Ports(1, null, null, null, null, null, null, null, null));
 

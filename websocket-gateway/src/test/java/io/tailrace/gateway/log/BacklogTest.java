@@ -158,7 +158,7 @@ final class BacklogTest {
         }
     }
 
-    /** Answers reads, each with the records from the first reader's place on, until nobody asks. */
+    /** Answers reads, each with the records from the first reader's position, until none is left. */
     private void drain() {
         run();
         while (!asked.isEmpty()) {

@@ -34,7 +34,7 @@ final class MemoryLog implements LogShards {
 
     private record Parked(Read read, Promise<Read.Reply> answer) {}
 
-    /** @param reply brings an answer to whoever asks, later */
+    /** @param reply delivers a response to the caller, later */
     MemoryLog(Consumer<Runnable> reply) {
         this.reply = reply;
     }

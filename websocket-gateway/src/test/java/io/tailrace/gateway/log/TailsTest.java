@@ -208,7 +208,7 @@ final class TailsTest {
         }
     }
 
-    /** One task of whoever has one: an event loop in its order, workers in any. */
+    /** Runs one pending task: those of an event loop in order, those of workers in any order. */
     private void turn(Random random) {
         int who = random.nextInt(loops.size() + 1);
         if (who < loops.size()) {

@@ -173,9 +173,9 @@ final class PublishSessionTest {
     }
 
     /**
-     * A client, a session, and logs that know sequences as Tailrace's do; the connection breaks, the node is killed, records are refused, answers
-     * get lost, and outcomes are in doubt, all by chance. In the end each record stands in the log once, in order, unless the client was told that
-     * it was refused: then not at all.
+     * Simulates a client, a session, and logs that check sequences as Tailrace's do. At random, connections break, the node is killed, records
+     * are rejected, responses are lost and outcomes are unknown. In the end each record is in the log once and in order, or not at all if the
+     * client got a rejection.
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})

@@ -125,7 +125,7 @@ final class ClientFramesTest {
         assertThat(refused.text()).isNotBlank();
     }
 
-    /** Who waits for an answer to one of these would wait for ever otherwise. */
+    /** Without the id in the error, the client would wait for a response for ever. */
     @ParameterizedTest
     @ValueSource(
             strings = {
