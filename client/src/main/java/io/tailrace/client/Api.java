@@ -147,7 +147,7 @@ enum Api {
         return (short) (version >= firstFlexible ? 2 : 1);
     }
 
-    /** Who asks for versions does not know them yet, so that this answer begins as it always has. */
+    /** The ApiVersions response always has header version 0, as the client does not know the broker's versions yet. */
     short responseHeaderVersion(int version) {
         return (short) (version >= firstFlexible && this != API_VERSIONS ? 1 : 0);
     }

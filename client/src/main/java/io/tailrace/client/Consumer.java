@@ -58,14 +58,14 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * A consumer that goes past what cannot be read, where this one's streams fail. In a group what is skipped counts as acknowledged.
+     * Returns a consumer that skips unreadable records, where this one's streams fail. In a group, skipped records count as acknowledged.
      *
-     * @param told receives each failure first. A {@link RecordDeserializationException} has the record's bytes, for a dead
-     *     letter; a {@link org.apache.kafka.common.errors.CorruptRecordException} stands for a batch that is damaged in the
-     *     broker's log. It may be called on an event loop, which must not be blocked
+     * @param onSkip receives each failure first. A {@link RecordDeserializationException} has the record's bytes, for a dead letter. A {@link
+     *     org.apache.kafka.common.errors.CorruptRecordException} stands for a corrupt batch in the broker's log. It may be called on an event
+     *     loop, which must not be blocked
      */
-    public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> told) {
-        return new Consumer<>(vertx, bridge, brokers, lifecycle, options, records.skipping(told));
+    public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> onSkip) {
+        return new Consumer<>(vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip));
     }
 
     /** All partitions of the topic, each in order; those too that are added while it reads. */

@@ -98,13 +98,13 @@ public final class Membership {
     }
 
     /**
-     * Calls back with all partitions that the stream has, whenever it gets some or gives some back. When a partition is among them for the first time its beginning is known: a stream that starts at {@link Start#latest}
-     * gets all records that are written from then on.
+     * Reports all partitions of the stream whenever its assignment changes. A partition is first reported when its start offset is known. So a
+     * stream that starts at {@link Start#latest} gets all records that are written from then on.
      *
-     * @param told called on the Vert.x context that subscribes
+     * @param onChange called on the Vert.x context that subscribes
      */
-    public Membership onPartitions(Consumer<? super Set<TopicPartition>> told) {
-        return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, steering, told);
+    public Membership onPartitions(Consumer<? super Set<TopicPartition>> onChange) {
+        return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, steering, onChange);
     }
 
     Consumer<? super Set<TopicPartition>> listener() {

@@ -15,12 +15,12 @@ import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the user's keys and values of bytes, and knows what is to be done where that fails.
+ * Deserializes keys and values, and skips or fails on unreadable records.
  *
- * @param told receives skipped records; null to fail
+ * @param onSkip receives the failures of skipped records; null to fail
  */
 record TypedRecords<K, V>(
-        Deserializer<K> keys, Deserializer<V> values, @Nullable Consumer<? super KafkaException> told) {
+        Deserializer<K> keys, Deserializer<V> values, @Nullable Consumer<? super KafkaException> onSkip) {
 
     TypedRecords<K, V> skipping(Consumer<? super KafkaException> all) {
         return new TypedRecords<>(keys, values, all);
@@ -28,10 +28,10 @@ record TypedRecords<K, V>(
 
     /** Whether to go past what cannot be read. */
     boolean skips(KafkaException unreadable) {
-        if (told != null) {
-            told.accept(unreadable);
+        if (onSkip != null) {
+            onSkip.accept(unreadable);
         }
-        return told != null;
+        return onSkip != null;
     }
 
     /**

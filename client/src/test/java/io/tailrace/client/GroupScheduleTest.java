@@ -21,8 +21,9 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two members share partitions, in any order of answers, demand, work, failures, pauses, commits, rebalances, closes and crashes. Nobody gets a record of a partition that another member has; keys keep their order; nothing
- * is committed that is not done; what is acknowledged in time is committed before another member begins; and when all is calm everything is done and committed.
+ * Two members share partitions, in any order of responses, demand, work, failures, pauses, commits, rebalances, closes and crashes. No member
+ * gets a record of another member's partition, and keys keep their order. Only processed records are committed, and timely acknowledgements
+ * are committed before another member begins. Once the faults end, all records are processed and committed.
  */
 class GroupScheduleTest {
 
@@ -234,7 +235,7 @@ class GroupScheduleTest {
             }
         }
 
-        /** Somebody new comes in the place of the member, which finishes what it has begun, or has no time for that. */
+        /** Replaces a member by a new one. The old member finishes its work in progress, or runs out of time. */
         private void close(int index, boolean isPatient) {
             Member leaver = members[index];
             members[index] = new Member();
@@ -267,7 +268,7 @@ class GroupScheduleTest {
             }
         }
 
-        /** Somebody new comes in the place of the member, and others have its partitions at once. */
+        /** Replaces a crashed member by a new one. Its partitions go to others at once. */
         private void crash(int index) {
             Member dead = members[index];
             members[index] = new Member();

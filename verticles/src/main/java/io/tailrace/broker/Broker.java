@@ -91,8 +91,8 @@ public final class Broker {
     public static final String HTTP = "HTTP";
 
     /**
-     * Who stops a node waits no longer than this: what was open is recovered by the next start. Longer than a slow disk takes to sync; shorter than the
-     * patience of what kills containers, where that was raised as advised.
+     * The time limit of a stop; the next start recovers what was still open. It exceeds a slow disk's sync, and is below the advised grace
+     * period of containers.
      */
     public static final long STOP_TIMEOUT_MS = 60_000;
 
@@ -102,7 +102,7 @@ public final class Broker {
      */
     private static final long MEMBERSHIP_LATEST_MS = 5_000;
 
-    /** How often transactional ids that nobody uses are looked for. */
+    /** How often the node checks for expired transactional ids. */
     private static final long TRANSACTION_EXPIRY_CHECK_MS = 3_600_000;
 
     private final Vertx vertx;

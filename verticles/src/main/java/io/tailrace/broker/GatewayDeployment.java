@@ -42,10 +42,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gateway in this process: on every event loop, with the log and the rules of the broker.
+ * Deploys the gateway on every event loop of this process, with the broker's log and access rules.
  *
- * <p>If the port is taken, a node that was told to use it fails; one that would merely have used it by default serves Kafka clients without,
- * and says so.
+ * <p>If the port is in use, the start fails if the operator set that port. With the default port, the node logs a message and runs without the
+ * gateway.
  */
 final class GatewayDeployment {
 
@@ -71,7 +71,7 @@ final class GatewayDeployment {
      */
     record Door(Access access, Optional<ServerSSLOptions> tls) {}
 
-    /** What is told of the node's work. */
+    /** The node's monitoring data. */
     record Telling(Traffic traffic, Scrape scrape, DiskSpace space, GatewayMetrics gateway) {}
 
     /** @return the port in use, if any is */

@@ -168,7 +168,7 @@ final class NodeMetadata {
         plane.suspect(nodeId);
     }
 
-    /** Who keeps the metadata log: as its leader sees it, or, if that one cannot be asked, as this node does. */
+    /** Returns the replicas of the metadata log as its leader sees them, or as this node does if the leader is unreachable. */
     Future<QuorumState> quorum() {
         return plane.client()
                 .describeQuorum(QUORUM_TIMEOUT_MS)
@@ -206,15 +206,16 @@ final class NodeMetadata {
     }
 
     /**
-     * What is not advertised is registered without an address, and clients are told the one they dialled. That works for a node alone; one of
-     * several is also told of by others, who need to know where it is: where it listens, or this machine's name if it listens everywhere.
+     * A listener without an advertised address is registered without one, and clients get the address that they connected to. That works only
+     * for a single node, as other nodes must advertise it too. In a cluster it is registered with its bound address, or with this machine's
+     * name if it binds every interface.
      */
     private List<Endpoint> endpoints(List<ListenerAddress> bound) {
         return Stream.concat(bound.stream().map(this::endpointOf), Stream.of(webSocketEndpoint()))
                 .toList();
     }
 
-    /** Where Kafka's protocol is served over WebSocket: the gateway's port, on the host that clients of the first listener are told, if they are. */
+    /** The endpoint of Kafka's protocol over WebSocket: the gateway's port, on the advertised host of the first listener if there is one. */
     private Endpoint webSocketEndpoint() {
         ListenerAddress bound = config.http().webSocketListener();
         Optional<String> told = config.listeners().advertised().stream()

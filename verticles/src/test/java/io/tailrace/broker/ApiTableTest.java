@@ -25,7 +25,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The table of APIs in the documentation is what a running node tells its clients. */
+/** The table of APIs in the documentation matches what a running node advertises. */
 final class ApiTableTest {
 
     /** Length, key 18, version 0, correlation id 1, no client id. */

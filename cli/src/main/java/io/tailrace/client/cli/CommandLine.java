@@ -23,10 +23,10 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * All commands of {@code tailrace} but those that another parser takes: the broker's own, and the bench.
+ * Parses and runs the commands of {@code tailrace}, except the broker's own and the bench, which picocli parses.
  *
- * @param elsewhere those others, with what they do; nothing for those that are not listed
- * @param version of Tailrace
+ * @param elsewhere those other commands, with their descriptions; hidden commands have none
+ * @param version the version of Tailrace
  */
 public record CommandLine(
         Map<String, String> elsewhere, Supplier<String> version, InputStream in, PrintStream out, PrintStream err) {
@@ -34,7 +34,7 @@ public record CommandLine(
     private static final int FAILED = 1;
     private static final int MISUSED = 2;
 
-    /** In the order in which somebody new needs them. Made when asked for: most commands need one of these lists. */
+    /** The subjects, in the order in which a new user needs them. Their verbs are created on demand, as most commands need only one subject. */
     private static final List<String> SUBJECTS = List.of(
             "topics",
             "produce",
@@ -52,7 +52,7 @@ public record CommandLine(
             "completion",
             "demo");
 
-    /** Also by what people may call it who come from other tools. */
+    /** Returns the verbs of a subject, which may also have its name from other tools. */
     private static List<Verb> verbs(String subject) {
         return switch (subject) {
             case "topics", "topic" ->
@@ -86,7 +86,7 @@ public record CommandLine(
         return SUBJECTS.stream().flatMap(subject -> verbs(subject).stream()).toList();
     }
 
-    /** Does what was typed and tells the exit code: 0 done, 1 failed, 2 misused. Nothing if it is a command from elsewhere. */
+    /** Runs a command and returns its exit code: 0 done, 1 failed, 2 wrong usage. Returns nothing for a command of the other parser. */
     public OptionalInt run(String... typed) {
         try {
             List<String> words = List.of(typed);

@@ -90,7 +90,7 @@ final class Offsets {
         return Retry.with(() -> ask(cluster, partitions, Moment.LATEST, READ_COMMITTED, Offsets::fail));
     }
 
-    /** As {@link #at}, for the earliest or latest moment, but without partitions whose leader cannot say it now: a table shows the others. */
+    /** Like {@link #at} for the earliest or latest offset, but omits partitions with an unavailable leader, so that a table can show the others. */
     static Map<TopicPartition, Long> available(Cluster cluster, Collection<TopicPartition> partitions, long moment) {
         try {
             return Retry.with(ELECTION_MS, () -> ask(cluster, partitions, moment, READ_UNCOMMITTED, Offsets::fail));

@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** {@code tailrace topics}: lists and shows them. */
+/** {@code tailrace topics}: lists and describes topics. */
 final class Topics {
 
     static final byte RESOURCE = 2;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The commands of {@code tailrace} that talk to a cluster: each class has those that begin with one word. {@link io.tailrace.client.cli.CommandLine} is where they begin. */
+/** The commands of {@code tailrace} that talk to a cluster, one class per first word. Start reading at {@link io.tailrace.client.cli.CommandLine}. */
 @NullMarked
 package io.tailrace.client.cli;
 

@@ -4,13 +4,13 @@ package io.tailrace.cluster.bus;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What makes one fetch, spread over several shards of a process, wait for {@code minBytes} together.
+ * Lets one fetch that spans several shards of a process wait for their combined {@code minBytes}.
  *
- * <p>Each shard counts what it could hand out; the one whose bytes fill the measure opens the gate and answers. The asker, seeing that
- * answer, releases the other shards ({@link ReleaseRead}). Bytes are counted once, when a shard first sees them, so a gate opens early at
- * worst (a truncation in between), never late.
+ * <p>Each shard adds the bytes that it could return. The shard that reaches the threshold opens the gate and responds. The caller then
+ * releases the other shards ({@link ReleaseRead}). Bytes are counted once, when a shard first sees them. So a gate may open early after a
+ * truncation, but never late.
  *
- * <p>Safe from any thread. An open gate stays open.
+ * <p>Thread-safe. An open gate stays open.
  */
 public final class ReadGate {
 

@@ -7,7 +7,7 @@ import java.util.List;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One group of any kind, as offsets and administration see it. */
+/** A group of any protocol, with the operations that offset and admin requests need. */
 public interface Group {
 
     String groupId();

@@ -8,9 +8,7 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
-/**
- * What the controller answers. A reply that says that something changed was sent after the change was committed to the metadata log.
- */
+/** The controller's replies. A reply that reports a change is sent only after the metadata log has committed the change. */
 public sealed interface ControllerReply {
 
     /**

@@ -77,7 +77,7 @@ public abstract class CoordinatorHarness<Q, A, F> {
         return kind.cast(Objects.requireNonNull(answer(send(request)), "no answer yet to " + request));
     }
 
-    /** Sends a request whose write is refused, and returns what its sender hears. */
+    /** Sends a request, fails its write, and returns the error in the response. */
     public Errors askInVain(Q request, Errors appendError) {
         holdWrites(true);
         long mine = send(request);

@@ -54,7 +54,7 @@ public final class StateTable<S extends StateTable.Scene> {
         this.newScene = newScene;
     }
 
-    /** @param name begins with the state as the scene tells it, once {@code reach} has led there */
+    /** @param name begins with the state that the scene reports after {@code reach} has run */
     public void state(String name, Consumer<S> reach) {
         states.put(name, reach);
     }

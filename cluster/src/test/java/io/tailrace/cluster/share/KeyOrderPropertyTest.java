@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** In order of the keys: nobody ever gets a record after a later one of its key, whatever members and leaders do. */
+/** With key order, no member ever gets a record after a later one of the same key, whatever members and leaders do. */
 class KeyOrderPropertyTest {
 
     private static final int RECORDS = 400;
@@ -22,7 +22,7 @@ class KeyOrderPropertyTest {
     private final int[] keys = new int[RECORDS];
     private final boolean[] compacted = new boolean[RECORDS / BATCH];
 
-    /** The last record of each key that anybody got. */
+    /** The last delivered record of each key. */
     private final int[] newest = new int[40];
 
     private final int[] holders = new int[RECORDS];

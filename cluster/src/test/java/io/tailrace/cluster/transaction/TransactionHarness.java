@@ -16,7 +16,7 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** A transaction coordinator, and what producers of one transactional id and those who tell the partitions say to it. */
+/** A transaction coordinator, with the requests of one transactional id's producers and of the host that writes markers. */
 final class TransactionHarness extends CoordinatorHarness<TransactionRequest, TransactionAnswer, Decided> {
 
     static final String ID = "orders";
@@ -135,7 +135,7 @@ final class TransactionHarness extends CoordinatorHarness<TransactionRequest, Tr
         return new TransactionRequest.Told(ID, ending.producerId(), ending.producerEpoch());
     }
 
-    /** Tells the partitions of the transaction that ends how it did. */
+    /** Reports that the markers of the ending transaction are written. */
     Transaction tellPartitions() {
         Transaction ending = take().transactions().get(0);
         told(ending);

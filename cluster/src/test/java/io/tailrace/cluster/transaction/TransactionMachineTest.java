@@ -251,7 +251,7 @@ final class TransactionMachineTest {
         return harness.begin(has);
     }
 
-    /** Has a producer commit a transaction, whose partition nobody has told yet. */
+    /** Commits a transaction without writing its marker yet. */
     private Begun commit(TopicPartition partition) {
         Begun producer = begin();
         add(producer, partition);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Views over record batches (format v2) as they lie in a buffer or a file; nothing is copied to look at them.
+ * Zero-copy views of record batches (format v2) in a buffer or a file.
  *
- * <p>A view is bound to one buffer and to one thread.
+ * <p>A view belongs to one buffer and one thread.
  */
 @NullMarked
 package io.tailrace.protocol.record;

@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the records of {@code _schemas} say. One thread at a time changes it, through {@link RecordReplay}; any thread reads it, without a lock. */
+/**
+ * The registry's state, built from the records of {@code _schemas}. One thread at a time changes it, through {@link RecordReplay}. Any thread
+ * may read it without a lock.
+ */
 public final class RegistryState {
 
     /** Estimates of the heap that an entry takes beside its texts. */

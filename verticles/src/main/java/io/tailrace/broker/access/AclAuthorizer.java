@@ -15,9 +15,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/**
- * Decides by the rules in the cluster's metadata. A change counts from when this node has heard of it, for connections that are open too. Any thread.
- */
+/** Authorizes requests by the ACLs in the cluster's metadata. A change applies as soon as this node has it, also to open connections. Thread-safe. */
 public final class AclAuthorizer implements Authorizer {
 
     /** The principal type of nodes; no client can log in with it. */

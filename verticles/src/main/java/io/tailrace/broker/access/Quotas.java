@@ -19,8 +19,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Keeps users and clients to what they may have of this node: bytes written and read (KIP-13), time (KIP-124), partitions created and deleted
- * (KIP-599). What was taken too much is waited for after the answer (KIP-219), and on the next connection if the client leaves. Any thread.
+ * Enforces this node's quotas for users and clients: bytes written and read (KIP-13), request time (KIP-124), and partitions created and
+ * deleted (KIP-599). A client above its quota is throttled after the response (KIP-219), also on its next connection. Thread-safe.
  */
 final class Quotas implements RequestThrottle, MutationQuota {
 

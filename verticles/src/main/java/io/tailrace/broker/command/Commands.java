@@ -24,7 +24,7 @@ public final class Commands {
 
     private Commands() {}
 
-    /** Runs the command that the words name, and tells its exit code. */
+    /** Runs a command and returns its exit code. */
     public static int run(String[] args) {
         String[] words = args.length == 0 ? new String[] {"help"} : args;
         return new CommandLine(new Commands())

@@ -258,7 +258,7 @@ public final class ConfigLoader {
                 .flatMap(alias -> find(layered, alias.getKey()));
     }
 
-    /** Keys that do nothing here are among them, so that who asks is told of all that was set. */
+    /** Returns all keys that were set, including those without effect here, so that DescribeConfigs reports them. */
     private Map<String, String> explicit(SmallRyeConfig layered) {
         Stream<String> others =
                 written.keySet().stream().filter(name -> KnownKeys.find(name).isEmpty());

@@ -10,15 +10,15 @@ import java.util.stream.Stream;
  * The HTTP listener of the gateway.
  *
  * @param port 0 to let the system choose one
- * @param allowedOrigins of which other servers pages may connect
- * @param handshakesPerSecond WebSockets that each core opens in a second
- * @param handshakeBurst of those, how many at once after a while without
- * @param encrypts whether the port speaks TLS only
- * @param asksForPassword whether visitors have to log in
- * @param login where browsers do that; absent if they ask for a name and a password themselves
- * @param compresses whether records go compressed to WebSockets that want it
- * @param advertised what Kafka clients that come by WebSocket are told of this node; absent for where it listens
- * @param developmentTopic where GET /rest/api/producerMsg writes; absent if there is no such address
+ * @param allowedOrigins other origins that may connect
+ * @param handshakesPerSecond maximum WebSocket handshakes per second and core
+ * @param handshakeBurst handshakes that may exceed that rate after an idle period
+ * @param encrypts whether the port accepts only TLS
+ * @param asksForPassword whether clients must log in
+ * @param login the identity provider; absent if browsers prompt for a name and password
+ * @param compresses whether records are compressed for WebSockets that offer it
+ * @param advertised the address for Kafka clients over WebSocket; absent for the listening address
+ * @param developmentTopic the topic to which GET /rest/api/producerMsg writes; absent if that route does not exist
  */
 public record HttpConfig(
         String host,

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What an operator can set, and where it comes from. Start reading at {@link io.tailrace.broker.config.BrokerConfig}.
+ * The node's configuration keys and their sources. Start reading at {@link io.tailrace.broker.config.BrokerConfig}.
  *
- * <p>One small record for each area holds its keys, its values and how the ones become the others. {@code conf/tailrace.properties} is
- * written from the same keys, and a test holds them equal.
+ * <p>Each area has one small record that declares its keys and parses their values. {@code conf/tailrace.properties} is generated from the
+ * same keys, and a test compares the two.
  *
- * <p>Everything here is immutable once loaded and may be read from any thread.
+ * <p>Everything here is immutable once loaded, and any thread may read it.
  */
 @NullMarked
 package io.tailrace.broker.config;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the gateway of a node has of the other nodes: their partitions and their coordinators. Start reading at {@link
- * io.tailrace.broker.gateway.ClusterLogs}; what travels is {@link io.tailrace.broker.nodes.NodeCall}.
+ * The gateway's access to the partitions and coordinators of other nodes. Start reading at {@link io.tailrace.broker.gateway.ClusterLogs};
+ * {@link io.tailrace.broker.nodes.NodeCall} has the messages.
  */
 @NullMarked
 package io.tailrace.broker.gateway;

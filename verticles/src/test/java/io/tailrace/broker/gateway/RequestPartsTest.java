@@ -29,7 +29,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-/** Who is asked what, in a cluster of nodes 1, 2 and 3 of which the first asks; partition n is led by node n + 1, and nobody leads the last. */
+/** How a request is split among nodes 1, 2 and 3, with node 1 as the sender. Node n + 1 leads partition n, and the last partition has no leader. */
 final class RequestPartsTest {
 
     private static final int HERE = 1;

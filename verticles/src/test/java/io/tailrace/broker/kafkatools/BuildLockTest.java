@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who starts Tailrace while somebody builds it waits, and knows for whom; what a closed terminal left behind holds nobody up. */
+/** A start during a build waits and names the building process. A stale lock of a closed terminal blocks nothing. */
 class BuildLockTest {
 
     @TempDir

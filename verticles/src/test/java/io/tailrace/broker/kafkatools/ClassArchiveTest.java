@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The launcher takes an archive of classes only with the jar and the Java that it was made with: the JVM passes over any other, and each start would stay
- * slow. In the place of Java is a program that prints its flags, and makes an archive when it is told to.
+ * The launcher uses a class archive only with the jar and the Java that made it. The JVM would ignore any other, and each start would stay
+ * slow. A fake Java prints its flags, and creates an archive on request.
  */
 class ClassArchiveTest {
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** The brokers that a command talks to. */
 public final class Cluster implements AutoCloseable {
 
-    private final List<Address> told;
+    private final List<Address> bootstrap;
     private final Security security;
 
     /** By address, as text: a record's own hash code takes the JVM longer to make than the request. */
@@ -30,16 +30,16 @@ public final class Cluster implements AutoCloseable {
 
     private final Map<Integer, Address> nodes = new TreeMap<>();
 
-    /** @param told some brokers; the others are learned from them */
-    public Cluster(List<Address> told, Security security) {
-        this.told = told;
+    /** @param bootstrap some brokers, from which the others are discovered */
+    public Cluster(List<Address> bootstrap, Security security) {
+        this.bootstrap = bootstrap;
         this.security = security;
     }
 
     /** Asks the first of the configured brokers that answers. Brokers forward requests that only the controller can serve. */
     public <R extends ApiMessage> R any(ApiMessage request, R answer) {
         CommandException first = null;
-        for (Address address : told) {
+        for (Address address : bootstrap) {
             try {
                 return ask(address, request, answer);
             } catch (CommandException trouble) {
@@ -65,7 +65,7 @@ public final class Cluster implements AutoCloseable {
             boolean isGone = trouble.getCause() instanceof ConnectException
                     || trouble.getCause() instanceof SocketTimeoutException;
             // The address is the broker's own word, so that --server does not help.
-            String sentence = told.contains(address)
+            String sentence = bootstrap.contains(address)
                     ? trouble.getMessage()
                     : "node %d says it is at %s, but %s (see advertised.listeners)"
                             .formatted(id, address, trouble.getMessage().replaceFirst(";.*", ""));

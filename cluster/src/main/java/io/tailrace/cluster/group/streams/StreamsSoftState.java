@@ -56,9 +56,9 @@ final class StreamsSoftState {
         return description;
     }
 
-    /** @param told null if it is too long, so that no other member is asked for it */
-    void noteDescription(@Nullable TopologyDescription told) {
-        description = told;
+    /** @param reported null if it is too long, so that no other member is asked for it */
+    void noteDescription(@Nullable TopologyDescription reported) {
+        description = reported;
         isDescribed = true;
     }
 
@@ -77,8 +77,8 @@ final class StreamsSoftState {
     }
 
     /** A member reports one or both halves; what it leaves out is as it was. */
-    void noteOffsets(String memberId, TaskOffsets told) {
-        offsets.put(memberId, told.after(offsets.get(memberId)));
+    void noteOffsets(String memberId, TaskOffsets reported) {
+        offsets.put(memberId, reported.after(offsets.get(memberId)));
     }
 
     void forgetMember(String memberId) {

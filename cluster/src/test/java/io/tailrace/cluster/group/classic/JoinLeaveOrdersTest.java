@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * All orders in which up to four members join and leave, or die in place of leaving. After each step the group is left to settle; then
- * everybody who is there must be in one generation, with an assignment of its own, and nobody may wait.
+ * Tries all orders in which up to four members join, and leave or die. The group settles after each step. Then all live members must be in one
+ * generation, each with its own assignment, and no request may be waiting.
  */
 final class JoinLeaveOrdersTest {
 
@@ -113,7 +113,7 @@ final class JoinLeaveOrdersTest {
                 .hasToString(harness.machine().groups().sorted().toString());
     }
 
-    /** A consumer: joins, syncs, heartbeats, and does what the answers tell it. */
+    /** A consumer that joins, syncs, sends heartbeats and follows the responses. */
     private static final class Client {
 
         private final GroupHarness harness;

@@ -62,7 +62,7 @@ class AssignorTest {
         assertThat(uniform.assign(swapped, counts(5, 0))).isEqualTo(Map.of("b", before.get("c"), "c", before.get("b")));
     }
 
-    /** Nobody hears of a change before its next heartbeat, so it goes to those who have theirs soonest. */
+    /** A member learns of a change with its next heartbeat, so changes go to the members with the earliest heartbeats. */
     @Test
     void takesFromAndGivesToThoseWhoReportSoonest() {
         Map<String, NavigableSet<PartitionId>> before = uniform.assign(

@@ -73,7 +73,7 @@ final class ClassicConsumer {
         return this;
     }
 
-    /** Does what there is to do now: joins, takes answers in, or heartbeats. Returns what it was told last. */
+    /** Does the next step: joins, handles responses or sends a heartbeat. Returns the last error code that it received. */
     Errors poll() {
         Errors told = Errors.NONE;
         if (joinTicket < 0 && syncTicket < 0) {

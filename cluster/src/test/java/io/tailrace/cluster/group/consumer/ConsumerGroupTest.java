@@ -99,7 +99,7 @@ class ConsumerGroupTest {
         assertThat(bench.group(GROUP).stateName()).isEqualTo("Stable");
     }
 
-    /** The member owns nothing yet, as it does not know the topic's name; it may take over what it was told before it hears of the change. */
+    /** The member owns nothing yet, as it does not know the topic's name. It may still take its earlier assignment before it learns of the change. */
     @Test
     void givesNothingToOthersThatAMemberWasToldAndMayStillTakeOver() {
         bench.topic("t", 2);

@@ -9,7 +9,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Whose commits and fetches of offsets a consumer group takes; after each test the log must say what the machine knows. */
+/** The offset commits and fetches that a consumer group accepts. After each test, the log must match the machine's state. */
 class ConsumerOffsetsTest {
 
     private final GroupBench bench = new GroupBench();

@@ -130,7 +130,7 @@ class MigrationConvergenceTest {
             }
         }
 
-        /** In small rebalance, at each of which whoever was thrown out stops. */
+        /** Advances time in small steps. After each step, removed members stop. */
         private void pass(long ms) {
             for (long left = ms; left > 0; left -= 500) {
                 bench.advance(Math.min(left, 500));

@@ -47,7 +47,7 @@ class MigrationTest {
         return new ClassicConsumer(bench, name, null, "t");
     }
 
-    /** Lets everybody act, with time in between, until all partitions of "t" are read and nothing moves any more. */
+    /** Polls all members and advances time, until all partitions of "t" are read and the assignment is stable. */
     private void settle(List<ClassicConsumer> classic, List<ProtocolMember> modern) {
         for (int round = 0; round < 20; round++) {
             bench.advance(3_000);

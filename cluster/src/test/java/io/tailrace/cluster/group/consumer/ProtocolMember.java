@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData.TopicPa
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** A member that speaks the protocol as the Java consumer does: takes what it is given, gives back when told, says so next time. */
+/** A member that behaves like the Java consumer: it takes assigned partitions, releases revoked ones, and reports them in its next heartbeat. */
 final class ProtocolMember {
 
     static final String GROUP = "g";
@@ -122,7 +122,7 @@ final class ProtocolMember {
         return response;
     }
 
-    /** Sends a heartbeat whose answer gets lost; the next one says everything again. */
+    /** Sends a heartbeat and loses the response. The next heartbeat repeats all fields. */
     void beatInTheDark() {
         bench.heartbeat(next());
         tellAll = true;

@@ -11,8 +11,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member that speaks the protocol as a thread of Kafka Streams does: it tells its topology when it joins, takes over what it is given, and
- * names its tasks when they have changed, or when its last heartbeat failed.
+ * A member that behaves like a Kafka Streams thread. It sends its topology when it joins, and takes the assigned tasks. It reports its tasks
+ * when they have changed or its last heartbeat failed.
  */
 final class StreamsThread {
 

@@ -31,12 +31,12 @@ import java.util.function.IntConsumer;
 public final class HazelcastMembership {
 
     /**
-     * A process that hangs is missed by what the controller sends it, long before. Who was missed here is not reached over the event bus until it has joined again: so it is given more time than most
-     * pauses take.
+     * The controller's own messages detect a hung process much earlier. A node that Hazelcast removes is unreachable on the event bus until it
+     * rejoins, so this timeout is longer than most pauses.
      */
     static final int SILENCE_S = 25;
 
-    /** Who wants to join while the oldest member hangs waits until the others miss that one. */
+    /** If the oldest member hangs, a joining node must wait until the others have removed it. */
     private static final int JOIN_S = 60;
 
     /** Each time, members wake six threads of each other. {@link ImpatientMembers} want it more often. */
@@ -95,7 +95,7 @@ public final class HazelcastMembership {
         config.setProperty(ClusterProperty.MAX_JOIN_SECONDS.getName(), Integer.toString(JOIN_S));
         config.setProperty(ClusterProperty.HEARTBEAT_INTERVAL_SECONDS.getName(), Integer.toString(HEARTBEAT_S));
         config.setProperty(ClusterProperty.MAX_NO_HEARTBEAT_SECONDS.getName(), Integer.toString(SILENCE_S));
-        // Whom an island wants to join may hang by then.
+        // The target of a split-brain merge may hang by then.
         config.setProperty(ClusterProperty.MAX_JOIN_MERGE_TARGET_SECONDS.getName(), "4");
         config.setProperty(ClusterProperty.MERGE_FIRST_RUN_DELAY_SECONDS.getName(), "3");
         config.setProperty(ClusterProperty.MERGE_NEXT_RUN_DELAY_SECONDS.getName(), "3");
@@ -119,8 +119,9 @@ public final class HazelcastMembership {
     }
 
     /**
-     * In the "advanced" way, whose ports take one protocol each: members', and no clients, REST or memcache at all. The simple way has another flaw: while a member that hangs owes it the first three
-     * bytes, the thread that writes to members spins and does nothing else (UnifiedProtocolEncoder of 5.7), so that those who are left do not find each other.
+     * Uses Hazelcast's advanced network, in which a port serves one protocol: here only members, and no clients, REST or memcache. The simple
+     * network also has a bug (UnifiedProtocolEncoder of 5.7). While a hung member owes its first three bytes, the writer thread spins, so the
+     * remaining members do not find each other.
      */
     private static void network(MembershipConfig membership, AdvancedNetworkConfig network) {
         ServerSocketEndpointConfig members = new ServerSocketEndpointConfig()
@@ -170,7 +171,7 @@ public final class HazelcastMembership {
     private record Losses(IntConsumer lost) implements MembershipListener {
         @Override
         public void memberAdded(MembershipEvent event) {
-            // Who comes shows itself to the controller by registering.
+            // Nothing to do: a new node registers with the controller itself.
         }
 
         @Override

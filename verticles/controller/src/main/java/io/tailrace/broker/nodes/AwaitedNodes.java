@@ -12,8 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits for an answer of which node. The event bus does not tell that a node has ended before it answered, so all time would run out: here the wait
- * ends when the cluster no longer counts on that start of the node. Safe from any thread.
+ * Tracks the requests that wait for other nodes. The event bus does not report that a node ended before it responded, so a request would wait
+ * for its timeout. Here the wait ends as soon as the cluster has given up that incarnation of the node. Thread-safe.
  */
 public final class AwaitedNodes {
 
@@ -43,7 +43,7 @@ public final class AwaitedNodes {
     public <T> Future<T> await(int nodeId, Future<T> answer, Promise<T> first) {
         BrokerImage asked = metadata.image().brokers().get(nodeId);
         if (asked == null || asked.fenced()) {
-            return answer; // the node may have come just now: its answer, or the end of the time, will tell
+            return answer; // the node may have just joined: wait for its response or the timeout
         }
         Set<Waiting<?>> all = byNode.computeIfAbsent(nodeId, any -> ConcurrentHashMap.newKeySet());
         Waiting<T> waiting = new Waiting<>(asked.epoch(), first);

@@ -109,9 +109,9 @@ public final class ClusterFormation {
         peers.serve(PeerVerticle.JOIN, this::asked);
     }
 
-    /** @param told called on an event loop for each node that greets this one or answers its greeting */
-    public void onGreeting(Consumer<NodeSeat> told) {
-        greeting = told;
+    /** @param listener called on an event loop for each node that greets this one or answers its greeting */
+    public void onGreeting(Consumer<NodeSeat> listener) {
+        greeting = listener;
     }
 
     /** This node may disappear at any time: it neither begins a cluster nor votes in the metadata log. Before {@link #identify}. */

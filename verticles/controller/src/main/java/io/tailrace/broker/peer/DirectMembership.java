@@ -37,14 +37,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the event bus finds a node: by what each node says of itself ({@link NodeSeat}), and nothing that is shared. Addresses name nodes ({@link
- * Addresses}), so a look-up is one in memory.
+ * Lets the event bus find nodes by what each node announces ({@link NodeSeat}), without shared state. Addresses name nodes ({@link
+ * Addresses}), so a look-up stays in memory.
  *
- * <p>Nodes say it twice. They greet each other at the cluster port, as soon as both are there: the bus works from then on. And they are members of Hazelcast, whose list of members
- * has the same as their attributes. It takes seconds to join, so nobody waits for it ({@link #begin}): it finds nodes that nobody greeted, tells of members that are missed,
- * and is all that nodes of earlier releases go by.
+ * <p>Nodes announce themselves twice. They greet each other at the cluster port as soon as both run, and the bus works from then on. They also
+ * join Hazelcast, with the same data as member attributes. Joining takes seconds, so the start does not wait for it ({@link #begin}).
+ * Hazelcast finds nodes that sent no greeting, reports lost members, and is the only source for nodes of earlier releases.
  *
- * <p>A message to a node that does not serve an address yet fails at once: its bus does not know the codec, and says so. One to a node that was never heard of, too.
+ * <p>A message fails at once if its node is unknown. It also does if the node does not serve the address yet, as that node's bus reports an
+ * unknown codec.
  */
 public final class DirectMembership implements ClusterManager {
 
@@ -57,7 +58,7 @@ public final class DirectMembership implements ClusterManager {
     /** Where Vert.x' own manager, which earlier releases use, looks for the id on the bus. */
     private static final String BUS_ID = "__vertx.nodeId";
 
-    /** Who stops while it joins waits no longer for that. */
+    /** How long a stopping node waits for a join in progress. */
     private static final long LEAVE_MS = 5_000;
 
     private final NodeSeat own;
@@ -171,7 +172,7 @@ public final class DirectMembership implements ClusterManager {
         });
     }
 
-    /** The bus remembers what it was told once. */
+    /** Notifies the bus of new registrations, as it caches the old ones. */
     private void moved(int node, List<RegistrationInfo> registrations) {
         RegistrationListener told = listener;
         if (told != null) {
@@ -256,7 +257,7 @@ public final class DirectMembership implements ClusterManager {
         promise.succeed(seat == null ? List.of() : registrations(seat));
     }
 
-    /** An address tells its node; who listens there needs no note. */
+    /** An address contains its node id, so registrations need not be stored. */
     @Override
     public void addRegistration(String address, RegistrationInfo registration, Completable<Void> promise) {
         promise.succeed(null);
@@ -267,7 +268,7 @@ public final class DirectMembership implements ClusterManager {
         promise.succeed(null);
     }
 
-    /** It was known before; but the bus tells it from where it will hear other nodes. */
+    /** The node's address is already known. This call only reveals the context on which the bus receives messages. */
     @Override
     public void setNodeInfo(NodeInfo bound, Completable<Void> promise) {
         bus = Vertx.currentContext();

@@ -68,16 +68,16 @@ final class FormationVote {
     }
 
     /**
-     * Draws the conclusion.
+     * Decides from the responses of one round.
      *
-     * @param addresses how many nodes were asked, this one among them
-     * @param told the answers of all other nodes that answered
-     * @param askedForConsent whether this round asked for it
+     * @param addresses how many nodes were asked, including this one
+     * @param answers the responses of the other nodes
+     * @param askedForConsent whether this round asked for consent
      * @param roundMs how long the round took
      */
-    Verdict verdict(int addresses, List<Told> told, boolean askedForConsent, long roundMs, long nowMs) {
+    Verdict verdict(int addresses, List<Told> answers, boolean askedForConsent, long roundMs, long nowMs) {
         Set<String> clusters = new TreeSet<>();
-        told.stream().map(Told::clusterId).filter(id -> !id.isEmpty()).forEach(clusters::add);
+        answers.stream().map(Told::clusterId).filter(id -> !id.isEmpty()).forEach(clusters::add);
         if (clusters.size() > 1) {
             return new Verdict.Wait("the addresses belong to different clusters: " + clusters);
         }
@@ -86,11 +86,11 @@ final class FormationVote {
             return new Verdict.Join(cluster.get());
         }
         int majority = addresses / 2 + 1;
-        if (told.size() + 1 < majority) {
-            return new Verdict.Wait("only " + (told.size() + 1) + " of " + addresses + " nodes are there; " + majority
-                    + " are needed to begin a cluster");
+        if (answers.size() + 1 < majority) {
+            return new Verdict.Wait("only " + (answers.size() + 1) + " of " + addresses + " nodes are there; "
+                    + majority + " are needed to begin a cluster");
         }
-        if (told.stream().anyMatch(it -> it.nodeId() < nodeId)) {
+        if (answers.stream().anyMatch(it -> it.nodeId() < nodeId)) {
             if (consentedTo == nodeId) {
                 consentedTo = -1; // only this node could use it, and will not: the other need not wait
             }
@@ -99,7 +99,7 @@ final class FormationVote {
         if (!consent(nodeId, nowMs)) {
             return new Verdict.Wait("node " + consentedTo + " may be about to begin the cluster");
         }
-        long consents = told.stream().filter(Told::consents).count() + 1;
+        long consents = answers.stream().filter(Told::consents).count() + 1;
         return askedForConsent && roundMs < USE_MS && consents >= majority
                 ? new Verdict.Begin()
                 : new Verdict.Candidate();

@@ -11,15 +11,15 @@ import io.vertx.core.Vertx;
 import io.vertx.spi.cluster.hazelcast.HazelcastClusterManager;
 
 /**
- * This node as a member of Hazelcast: Vert.x' own cluster manager, with its maps, locks and counters. Who listens where on the event bus is not kept in them
- * ({@link DirectMembership}).
+ * This node as a member of Hazelcast, through Vert.x's own cluster manager with its maps, locks and counters. These do not hold the event bus
+ * registrations; see {@link DirectMembership}.
  */
 final class HazelcastMember extends HazelcastClusterManager {
 
-    /** Who is told of members. Any thread. */
+    /** Receives membership changes, on any thread. */
     interface Watcher {
 
-        /** It is there; also told again of those that are known. */
+        /** A member is present. It may be called again for a known member. */
         void seen(Member member);
 
         void lost(Member member);
@@ -66,7 +66,7 @@ final class HazelcastMember extends HazelcastClusterManager {
 
     @Override
     public void stateChanged(LifecycleEvent event) {
-        // Members that were there before a merge are not told of as added.
+        // After a merge, Hazelcast sends no events for the members that were already there.
         if (event.getState() == LifecycleEvent.LifecycleState.MERGED) {
             lookAround();
         }

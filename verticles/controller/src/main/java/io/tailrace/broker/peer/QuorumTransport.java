@@ -73,14 +73,14 @@ public final class QuorumTransport implements PeerTransport {
                 Thread.ofPlatform().name("tailrace-quorum-", 0).daemon().factory());
     }
 
-    /** @param told receives the id of each node that its machine reports as ended; repeatedly while that lasts, on any thread */
-    public void onEnded(IntConsumer told) {
-        ended = told;
+    /** @param listener receives the id of each node that its machine reports as ended; repeatedly while that lasts, on any thread */
+    public void onEnded(IntConsumer listener) {
+        ended = listener;
     }
 
-    /** @param told receives the id of a node each time that it misses the timeout of a leader's message; on a thread of Raft's */
-    public void onSilent(IntConsumer told) {
-        silent = told;
+    /** @param listener receives the id of a node each time that it misses the timeout of a leader's message; on a thread of Raft's */
+    public void onSilent(IntConsumer listener) {
+        silent = listener;
     }
 
     @Override

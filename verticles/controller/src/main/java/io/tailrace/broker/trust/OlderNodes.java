@@ -78,14 +78,14 @@ public final class OlderNodes {
     /**
      * Asks whether any of the nodes that this one knows cannot encrypt, now or a moment ago. Does not block.
      *
-     * @param told called on any thread
+     * @param onResult called on any thread
      */
-    public void isOneThere(Consumer<Boolean> told) {
+    public void isOneThere(Consumer<Boolean> onResult) {
         CompletableFuture<Void> unused = ask().exceptionally(failure -> {
                     LOG.error("could not ask whether other nodes encrypt", failure);
                     return false;
                 })
-                .thenAccept(told);
+                .thenAccept(onResult);
     }
 
     private synchronized CompletableFuture<Boolean> ask() {

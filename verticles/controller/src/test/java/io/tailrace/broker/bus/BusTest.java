@@ -25,7 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Answers come to who asked, where it asked. */
+/** Replies reach the sender, on the sender's context. */
 @ExtendWith(VertxExtension.class)
 final class BusTest {
 

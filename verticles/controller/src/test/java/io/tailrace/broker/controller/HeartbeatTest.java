@@ -69,7 +69,7 @@ class HeartbeatTest {
 
     @Test
     void registersAnewWhenARegistrationOfAnEarlierStartHasPutItOut() {
-        // A node that is fenced by its heartbeats' absence can be registered by anybody.
+        // Any process can register under the id of a node that was fenced for missing heartbeats.
         heartbeat.stop();
         controller.fence(NODE, true);
         long late = controller.register(NODE, EARLIER_START);

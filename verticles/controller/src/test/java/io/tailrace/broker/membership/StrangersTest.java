@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Who connects to the membership port or the event bus and does not prove that he is a node is hung up on; nodes stay. */
+/** The membership port and the event bus disconnect a peer that does not authenticate as a node, and keep real nodes. */
 class StrangersTest {
 
     private static final String HOST = "127.0.0.1";
@@ -77,7 +77,7 @@ class StrangersTest {
         Vertx vertx = Vertx.builder()
                 .withTransport(new BusTransport(tls, older, busPort, to -> to.getPort() == busPort))
                 .build();
-        NetClient client = vertx.createNetClient(); // Vert.x closes its connections when nobody refers to it any more
+        NetClient client = vertx.createNetClient(); // Vert.x closes the connections of an unreferenced client
         HazelcastInstance one = member(1, ports.get(0), members, lost);
         HazelcastInstance other = member(2, ports.get(1), members, lost);
         try {

@@ -112,7 +112,7 @@ class QuorumTransportTest {
         assertThat(ended).isEmpty();
     }
 
-    /** As when its process ends: what it served and what it had dialled is closed, and nobody listens there any more. */
+    /** As when its process ends: its incoming and outgoing connections close, and its port stops listening. */
     @Test
     void aNodeThatEndsIsNoticedFromBothEndsOfItsConnections() throws Exception {
         int port = FreePorts.one();

@@ -11,7 +11,7 @@ import java.nio.file.StandardCopyOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a vote that was told when Ratis' own file does not hold it any more. */
+/** What happens to a granted vote that Ratis' own file has lost. */
 class KeptVoteTest {
 
     @TempDir

@@ -79,7 +79,7 @@ class SnapshotFolderTest {
         assertThat(folder.getLatestSnapshot().getIndex()).isEqualTo(7);
     }
 
-    /** Who has read the folder before the first snapshot was taken, and tells of it afterwards, must not make it forgotten. */
+    /** A scan of the folder that began before the first snapshot and ends after it must not hide that snapshot. */
     @Test
     void aLookThatFoundNothingDoesNotHideASnapshot() throws IOException {
         folder.init(storage);

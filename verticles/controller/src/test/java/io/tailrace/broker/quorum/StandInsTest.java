@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StandInsTest {
 
     /**
-     * If this fails, Ratis has changed a class that is replaced. Compare the new class with the stand-in: its methods, who calls them, what they promise. Then
-     * write down the new digest.
+     * If this fails, Ratis has changed a replaced class. Compare the new class with the stand-in: its methods, their callers and their
+     * contracts. Then update the digest.
      */
     @ParameterizedTest
     @CsvSource({

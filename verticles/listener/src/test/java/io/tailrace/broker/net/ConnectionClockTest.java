@@ -67,7 +67,7 @@ final class ConnectionClockTest {
                 .isEqualTo(Verdict.FINE);
     }
 
-    /** A producer whose line is full is always in the middle of a frame when somebody looks. */
+    /** A producer that saturates its connection is in the middle of a frame at every check. */
     @Test
     void takesALineThatIsNeverBetweenTwoFramesForWhatItIs() {
         for (int frame = 1; frame < 100; frame++) {

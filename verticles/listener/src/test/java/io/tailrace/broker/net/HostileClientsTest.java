@@ -27,7 +27,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients that are broken, slow, greedy or evil: each costs itself its connection, and nobody else anything. */
+/** Broken, slow, greedy and malicious clients lose their own connection, and do not affect other clients. */
 final class HostileClientsTest {
 
     private static final ConnectionRules HASTY = new ConnectionRules(1000, 1000, Map.of(), 600_000, 100, 100);
@@ -267,7 +267,7 @@ final class HostileClientsTest {
                 assertThat(broker.budget.usedBytes()).as("seed %d", seed).isZero());
     }
 
-    /** Never gets to know anybody. */
+    /** Never authenticates a client. */
     private static final class Nobody implements ConnectionAuthenticator {
 
         @Override

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings decided transactions to their end: asks each coordinator for them, has their partitions told, and reports back. A transaction is in hand once at a
- * time: a marker that is written twice could end the next transaction of the same producer.
+ * Completes decided transactions: takes them from each coordinator, writes their markers, and reports back. Each transaction is handled once
+ * at a time, as a repeated marker could end the same producer's next transaction.
  */
 final class Endings {
 
@@ -93,7 +93,7 @@ final class Endings {
                             if (coordinator.isActive()) {
                                 vertx.setTimer(AGAIN_MS, again -> report(coordinator, transaction));
                             } else {
-                                // Handed out again by who comes next, also if that is this node.
+                                // The next coordinator hands it out again, even if that is this node.
                                 drop(coordinator, transaction);
                             }
                         }));

@@ -31,11 +31,11 @@ public final class LocalMarkers {
     private static final long TIMEOUT_MS = 5_000;
 
     /**
-     * A partition that is to have the marker.
+     * A partition that must get the marker.
      *
-     * @param told receives NONE when the marker is in the log of every in-sync replica, else the error
+     * @param onResult receives NONE when the marker is in the log of every in-sync replica, else the error
      */
-    public record Recipient(String topic, int partition, Consumer<Errors> told) {}
+    public record Recipient(String topic, int partition, Consumer<Errors> onResult) {}
 
     private final Bus bus;
     private final MetadataView metadata;
@@ -58,9 +58,9 @@ public final class LocalMarkers {
             int index = recipient.partition();
             TopicImage topic = image.topics().get(recipient.topic());
             if (recipient.topic().equals(Topic.GROUP_METADATA_TOPIC_NAME)) {
-                written.add(groups.end(index, endOfOffsets(marker)).onSuccess(recipient.told()::accept));
+                written.add(groups.end(index, endOfOffsets(marker)).onSuccess(recipient.onResult()::accept));
             } else if (topic == null || index < 0 || index >= topic.partitions().size()) {
-                recipient.told().accept(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                recipient.onResult().accept(Errors.UNKNOWN_TOPIC_OR_PARTITION);
             } else {
                 PartitionKey key = PartitionKey.of(topic, index);
                 split.add(key, new Append.Part(key, -1, copy(encoded), terms), recipient);
@@ -71,8 +71,8 @@ public final class LocalMarkers {
                     parts -> new Append(
                             Append.Origin.COORDINATOR, ACKS_ALL, System.currentTimeMillis() + TIMEOUT_MS, parts),
                     Append.Reply::results,
-                    (recipient, appended) -> recipient.told().accept(appended.error()),
-                    (recipient, error) -> recipient.told().accept(error)));
+                    (recipient, appended) -> recipient.onResult().accept(appended.error()),
+                    (recipient, error) -> recipient.onResult().accept(error)));
         }
         return written.size() == 1 ? written.get(0) : Future.all(written);
     }

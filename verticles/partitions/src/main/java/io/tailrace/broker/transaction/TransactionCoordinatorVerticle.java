@@ -41,7 +41,7 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
         return Future.all(shards.stream().map(TransactionShard::start).toList());
     }
 
-    /** Sends everybody who waits to the next coordinator. */
+    /** Redirects all waiting requests to the next coordinator. */
     @Override
     public Future<?> stop() {
         return Future.join(shards.stream().map(TransactionShard::stop).toList());

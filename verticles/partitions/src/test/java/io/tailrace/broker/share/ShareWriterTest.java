@@ -51,7 +51,7 @@ class ShareWriterTest {
         assertThat(told).containsExactly(Errors.NONE);
     }
 
-    /** Whoever goes on may have read before it was, and hands the record out again. */
+    /** The next leader may have loaded the state before this write, and would deliver the record again. */
     @Test
     void confirmsNothingThatIsWrittenAfterItsEnd() {
         accept();

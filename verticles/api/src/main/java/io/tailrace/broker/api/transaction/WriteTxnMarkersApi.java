@@ -55,7 +55,7 @@ public record WriteTxnMarkersApi(LocalMarkers markers, Authorizer authorizer)
                         marker.transactionResult());
                 written.add(markers.write(batch, marker.transactionVersion(), recipients));
             } else {
-                recipients.forEach(recipient -> recipient.told().accept(Errors.CLUSTER_AUTHORIZATION_FAILED));
+                recipients.forEach(recipient -> recipient.onResult().accept(Errors.CLUSTER_AUTHORIZATION_FAILED));
             }
         }
         return Future.all(written).map(response);

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a group is told of a topic that was deleted and made again while its coordinator did not hear of it, and so still has the old offsets. */
+/** Offsets of a topic that was deleted and recreated without the coordinator noticing, so that it still has the old offsets. */
 final class OffsetFetchApiTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);

@@ -24,7 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What members are told whose coordinator has moved. */
+/** The responses to members after their coordinator has moved. */
 final class SyncGroupApiTest {
 
     private final Vertx vertx = Vertx.vertx();
