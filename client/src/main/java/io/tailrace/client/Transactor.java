@@ -148,7 +148,7 @@ final class Transactor implements Lifecycle.Part {
         return Attempts.within(vertx, ABORT, session.abort())
                 .recover(failure -> {
                     log.warn(
-                            "could not tell brokers that a transaction of {} is aborted: {}",
+                            "could not notify brokers that a transaction of {} is aborted: {}",
                             session.transactionalId(),
                             failure.toString());
                     return Future.succeededFuture();

@@ -140,7 +140,7 @@ final class QuotaCommands {
                 .map(QuotaCommands::part)
                 .toList();
         if (who.isEmpty()) {
-            throw new MisuseException("whose? user:NAME, client:NAME or ip:ADDRESS");
+            throw new MisuseException("name user:NAME, client:NAME or ip:ADDRESS");
         }
         return who;
     }
@@ -177,7 +177,8 @@ final class QuotaCommands {
         String kind = KINDS.get(written.substring(0, colon));
         String name = written.substring(colon + 1);
         if (kind == null || name.isEmpty()) {
-            throw new MisuseException("'" + written + "' is nobody; write user:NAME, client:NAME or ip:ADDRESS");
+            throw new MisuseException(
+                    "'" + written + "' names no user, client or address; write user:NAME, client:NAME or ip:ADDRESS");
         }
         return new EntityData().setEntityType(kind).setEntityName(name.equals("*") ? null : name);
     }

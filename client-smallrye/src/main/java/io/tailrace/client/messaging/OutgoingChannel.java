@@ -70,8 +70,8 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
         }
     }
 
-    private void settled(CompletionStage<Void> told, Message<?> message) {
-        told.whenComplete((done, failure) -> {
+    private void settled(CompletionStage<Void> settlement, Message<?> message) {
+        settlement.whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn("channel {}: {} could not be acknowledged", channel.name(), message, failure);
             }

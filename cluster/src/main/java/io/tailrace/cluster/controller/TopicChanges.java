@@ -54,7 +54,8 @@ final class TopicChanges {
     private DeletedTopic delete(TopicRef ref, Draft draft) {
         boolean byId = !ref.id().equals(Uuid.ZERO_UUID);
         if (byId == ref.name().isPresent()) {
-            return refused(ref, Errors.INVALID_REQUEST, "A topic must be told by its name or its id, and not by both.");
+            return refused(
+                    ref, Errors.INVALID_REQUEST, "A topic must be identified by its name or its id, not by both.");
         }
         Optional<TopicImage> topic = find(ref, draft.image());
         if (topic.isEmpty()) {

@@ -22,11 +22,11 @@ public enum TransactionStatus {
     COMPLETE_ABORT(5, "CompleteAbort");
 
     private final byte id;
-    private final String told;
+    private final String kafkaName;
 
-    TransactionStatus(int id, String told) {
+    TransactionStatus(int id, String kafkaName) {
         this.id = (byte) id;
-        this.told = told;
+        this.kafkaName = kafkaName;
     }
 
     /** In the log. */
@@ -36,7 +36,7 @@ public enum TransactionStatus {
 
     /** What tools print. */
     public String protocolName() {
-        return told;
+        return kafkaName;
     }
 
     static TransactionStatus of(byte id) {
@@ -49,9 +49,9 @@ public enum TransactionStatus {
     }
 
     /** By the name that tools use; empty if there is none of it. */
-    public static Optional<TransactionStatus> named(String told) {
+    public static Optional<TransactionStatus> named(String kafkaName) {
         for (TransactionStatus status : values()) {
-            if (status.told.equals(told)) {
+            if (status.kafkaName.equals(kafkaName)) {
                 return Optional.of(status);
             }
         }

@@ -88,21 +88,21 @@ final class ConnectionRates {
             return;
         }
         known = access;
-        Map<String, Double> told = AddressQuotas.rates(access);
-        if (told.isEmpty()) {
+        Map<String, Double> configured = AddressQuotas.rates(access);
+        if (configured.isEmpty()) {
             rates = Map.of();
             return;
         }
-        vertx.executeBlocking(() -> resolved(told)).onSuccess(found -> {
+        vertx.executeBlocking(() -> resolved(configured)).onSuccess(found -> {
             if (access.quotas().equals(known.quotas())) {
                 rates = found;
             }
         });
     }
 
-    private static Map<String, Double> resolved(Map<String, Double> told) {
+    private static Map<String, Double> resolved(Map<String, Double> configured) {
         Map<String, Double> resolved = new HashMap<>();
-        told.forEach((name, rate) -> {
+        configured.forEach((name, rate) -> {
             if (name.equals(QuotaEntity.EACH)) {
                 resolved.put(name, rate);
                 return;

@@ -64,12 +64,12 @@ final class OpenIdLogin implements LoginService {
     }
 
     private synchronized Future<Pages> pages() {
-        Pages told = known;
-        boolean isOld = told == null || System.nanoTime() - knownNanos > refreshNanos;
+        Pages document = known;
+        boolean isOld = document == null || System.nanoTime() - knownNanos > refreshNanos;
         if (isOld && asked.isComplete()) {
             asked = ask();
         }
-        return told == null ? asked : Future.succeededFuture(told);
+        return document == null ? asked : Future.succeededFuture(document);
     }
 
     private Future<Pages> ask() {
@@ -87,25 +87,25 @@ final class OpenIdLogin implements LoginService {
         knownNanos = System.nanoTime();
     }
 
-    private Pages read(JsonObject told) {
-        String issuer = required(told, "issuer");
+    private Pages read(JsonObject document) {
+        String issuer = required(document, "issuer");
         if (!issuer.equals(config.tokens().name())) {
             throw new IllegalArgumentException("it calls itself " + issuer + "; set http.oidc.issuer to that");
         }
-        JsonArray ways = told.getJsonArray("token_endpoint_auth_methods_supported", new JsonArray());
-        String farewell = told.getString("end_session_endpoint");
+        JsonArray ways = document.getJsonArray("token_endpoint_auth_methods_supported", new JsonArray());
+        String farewell = document.getString("end_session_endpoint");
         return new Pages(
-                URI.create(required(told, "authorization_endpoint")),
-                URI.create(required(told, "token_endpoint")),
+                URI.create(required(document, "authorization_endpoint")),
+                URI.create(required(document, "token_endpoint")),
                 farewell == null ? null : URI.create(farewell),
                 ways.contains("client_secret_post") && !ways.contains("client_secret_basic"),
-                checks.apply(config.tokens().withKeys(URI.create(required(told, "jwks_uri")))));
+                checks.apply(config.tokens().withKeys(URI.create(required(document, "jwks_uri")))));
     }
 
-    private static String required(JsonObject told, String name) {
-        String value = told.getString(name);
+    private static String required(JsonObject document, String name) {
+        String value = document.getString(name);
         if (value == null) {
-            throw new IllegalArgumentException("it does not tell its " + name);
+            throw new IllegalArgumentException("it does not name its " + name);
         }
         return value;
     }

@@ -271,7 +271,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
 
     private void know(KafkaPrincipal now) {
         if (principal != null && !GroupedPrincipal.isSame(principal, now)) {
-            throw new SaslAuthenticationException("a connection stays with whoever opened it");
+            throw new SaslAuthenticationException("a connection cannot change its user");
         }
         now.tokenAuthenticated(byDelegation);
         principal = now;

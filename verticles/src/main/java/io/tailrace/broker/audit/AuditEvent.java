@@ -43,18 +43,18 @@ record AuditEvent(
                 act.outcome());
     }
 
-    static AuditEvent of(AccessEvent told) {
+    static AuditEvent of(AccessEvent access) {
         return new AuditEvent(
                 System.currentTimeMillis(),
-                told.principal().toString(),
-                told.host(),
+                access.principal().toString(),
+                access.host(),
                 "HTTP",
                 "",
-                told.operation(),
-                told.resourceType(),
-                told.resource(),
-                told.details(),
-                told.outcome());
+                access.operation(),
+                access.resourceType(),
+                access.resource(),
+                access.details(),
+                access.outcome());
     }
 
     byte[] toJson(int nodeId) {

@@ -102,11 +102,11 @@ public final class AuditLog {
     }
 
     /** Something that came by the gateway. */
-    public synchronized void gateway(AccessEvent told) {
-        AuditEvent event = AuditEvent.of(told);
-        if (!told.isDone()) {
+    public synchronized void gateway(AccessEvent access) {
+        AuditEvent event = AuditEvent.of(access);
+        if (!access.isDone()) {
             addUnlessRepeated(refusals, event);
-        } else if (told.operation().equals(AccessEvent.LOGIN)) {
+        } else if (access.operation().equals(AccessEvent.LOGIN)) {
             addUnlessRepeated(logins, event);
         } else {
             add(event);

@@ -64,15 +64,17 @@ final class Preflight {
                         .filter(tls -> tls.clientAuth().equals("required"))
                         .isPresent();
         if (security.acls().isEmpty()) {
-            return Optional.of(reachable
-                    + (asksWho
-                            ? "without rules of access: whoever has a password or certificate can read, write and"
-                                    + " delete everything"
-                            : "without access control: whoever reaches it can read, write and delete everything"));
+            return Optional.of(
+                    reachable
+                            + (asksWho
+                                    ? "without rules of access: any client with a password or certificate can read, write and"
+                                            + " delete everything"
+                                    : "without access control: any client that reaches it can read, write and delete everything"));
         }
         return address.isEncrypted()
                 ? Optional.empty()
-                : Optional.of(reachable + "without encryption: whoever is on the way can read and change what is sent");
+                : Optional.of(
+                        reachable + "without encryption: an attacker on the network can read and change what is sent");
     }
 
     static void descriptors(long limit, List<String> warnings) {

@@ -251,8 +251,8 @@ public record ClusterConfig(
         String secret = secret(settings);
         if (secret.isEmpty()) {
             secret = voters.secret();
-            own.ifPresent(it -> settings.warning("cluster.secret is not set: whoever reaches ports " + it.port()
-                    + " to " + it.busPort() + " of this node may act as a node of the cluster"));
+            own.ifPresent(it -> settings.warning("cluster.secret is not set: any process that reaches ports "
+                    + it.port() + " to " + it.busPort() + " of this node may act as a node of the cluster"));
         } else if (secret.length() < SECRET_LENGTH_LEAST) {
             settings.problem("cluster.secret must be " + SECRET.allowed());
         }

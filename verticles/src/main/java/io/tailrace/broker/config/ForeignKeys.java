@@ -55,7 +55,7 @@ final class ForeignKeys {
             Family.of("remote\\..*|rlmm\\..*", "there is no tiered storage"),
             Family.of(
                     "metrics?\\..*|kafka\\.metrics\\..*|auto\\.include\\.jmx\\.reporter|telemetry\\..*|client\\.metrics\\..*",
-                    "metrics are told in another way"),
+                    "metrics are served at /metrics"),
             Family.of(
                     "(.*\\.)?purgatory\\..*|fetch\\.purgatory.*|delete\\.records\\.purgatory.*|producer\\.purgatory.*",
                     "waiting requests wait in another way"),

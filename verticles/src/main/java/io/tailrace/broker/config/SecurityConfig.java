@@ -249,7 +249,7 @@ public record SecurityConfig(
                 });
         if (authorizer.isEmpty() && !superUsers.isEmpty()) {
             settings.warning(SUPER_USERS.name() + " does nothing without " + AUTHORIZER.name()
-                    + ": everybody may do everything");
+                    + ": every client may do everything");
         }
         return authorizer.map(name -> new Acls(Set.copyOf(superUsers), settings.get(OPEN)));
     }

@@ -115,13 +115,13 @@ final class PartitionStats {
         return sample();
     }
 
-    private static Sample merge(Map<Integer, List<DescribePartitions.Reply>> told, ClusterImage image) {
+    private static Sample merge(Map<Integer, List<DescribePartitions.Reply>> replies, ClusterImage image) {
         Map<PartitionKey, DescribePartitions.Partition> partitions = new HashMap<>();
         Map<PartitionKey, Long> stored = new HashMap<>();
         Map<TopicPartition, DescribePartitions.Partition> byName = new HashMap<>();
         Map<Integer, Node> nodes = new TreeMap<>();
         Map<PartitionKey, Map<Integer, Long>> copied = new HashMap<>();
-        told.forEach((id, shards) -> {
+        replies.forEach((id, shards) -> {
             Node node = new Node(new TreeMap<>(), new HashMap<>());
             nodes.put(id, node);
             for (DescribePartitions.Reply shard : shards) {

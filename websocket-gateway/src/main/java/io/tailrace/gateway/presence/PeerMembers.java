@@ -46,36 +46,36 @@ final class PeerMembers {
                 .put("since", member.sinceMs());
     }
 
-    private static Member member(JsonObject told) {
-        String key = told.getString("key");
+    private static Member member(JsonObject json) {
+        String key = json.getString("key");
         return new Member(
-                told.getString("id"),
+                json.getString("id"),
                 new Room(
-                        Uuid.fromString(told.getString("topic")),
+                        Uuid.fromString(json.getString("topic")),
                         key == null ? null : ByteBuffer.wrap(Base64.getDecoder().decode(key))),
-                told.getString("user"),
-                told.getString("name"),
-                told.getString("data"),
-                told.getLong("since"));
+                json.getString("user"),
+                json.getString("name"),
+                json.getString("data"),
+                json.getLong("since"));
     }
 
     /** Applies a message. Returns false if it continues a run that began with a message that this node missed. */
-    boolean hear(JsonObject told, long nowMs) {
+    boolean hear(JsonObject json, long nowMs) {
         heardMs = nowMs;
-        if (told.getBoolean("begins")) {
-            run = told.getString("run");
+        if (json.getBoolean("begins")) {
+            run = json.getString("run");
             before = new HashSet<>(attendance.at(node));
-        } else if (!told.getString("run").equals(run)) {
+        } else if (!json.getString("run").equals(run)) {
             return false;
         }
-        JsonArray in = told.getJsonArray("in");
+        JsonArray in = json.getJsonArray("in");
         for (int i = 0; i < in.size(); i++) {
             Member member = member(in.getJsonObject(i));
             attendance.add(node, member);
             before.remove(member.id());
         }
-        told.getJsonArray("out").forEach(id -> attendance.remove(node, String.valueOf(id)));
-        if (!told.getBoolean("more")) {
+        json.getJsonArray("out").forEach(id -> attendance.remove(node, String.valueOf(id)));
+        if (!json.getBoolean("more")) {
             before.forEach(id -> attendance.remove(node, id));
             before.clear();
         }

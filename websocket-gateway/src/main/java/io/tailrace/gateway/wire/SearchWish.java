@@ -89,9 +89,9 @@ public record SearchWish(
                 fields.has("decode") ? fields.truth("decode") : !binary);
     }
 
-    private static List<Range> rest(List<?> told) {
+    private static List<Range> rest(List<?> entries) {
         List<Range> ranges = new ArrayList<>();
-        for (Object one : told) {
+        for (Object one : entries) {
             if (!(one instanceof JsonArray range) || range.size() != 4) {
                 throw new BadFrameException("\"rest\" must be as an earlier answer had it");
             }

@@ -71,10 +71,10 @@ public record TokenWish(
      * A string is an exact key, or a prefix if it ends with an asterisk. An object always names an exact key, as users may choose names with
      * an asterisk.
      */
-    private static KeyScope keys(List<?> told) {
+    private static KeyScope keys(List<?> entries) {
         Set<String> whole = new LinkedHashSet<>();
         Set<String> begun = new LinkedHashSet<>();
-        for (Object one : told) {
+        for (Object one : entries) {
             if (one instanceof String text && text.endsWith("*")) {
                 begun.add(text.substring(0, text.length() - 1));
             } else {
@@ -84,7 +84,7 @@ public record TokenWish(
                                 : key(one));
             }
         }
-        if (told.isEmpty()) {
+        if (entries.isEmpty()) {
             throw new BadFrameException("\"keys\" must name some; leave it out for the records of all keys");
         }
         if (Stream.concat(whole.stream(), begun.stream())

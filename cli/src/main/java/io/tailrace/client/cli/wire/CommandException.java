@@ -26,9 +26,9 @@ public final class CommandException extends RuntimeException {
     }
 
     /** What a broker refused, in its words if it has any. */
-    public static CommandException refused(String what, short code, @Nullable String told) {
+    public static CommandException refused(String what, short code, @Nullable String brokerMessage) {
         Errors error = Errors.forCode(code);
-        String why = told == null || told.isBlank() ? error.message() : told.strip();
+        String why = brokerMessage == null || brokerMessage.isBlank() ? error.message() : brokerMessage.strip();
         // Brokers mostly name it themselves.
         String name = what.substring(what.indexOf(' ') + 1);
         return new CommandException(
@@ -38,9 +38,9 @@ public final class CommandException extends RuntimeException {
     }
 
     /** Throws what a broker refused, if it did. */
-    public static void check(String what, short code, @Nullable String told) {
+    public static void check(String what, short code, @Nullable String brokerMessage) {
         if (code != 0) {
-            throw refused(what, code, told);
+            throw refused(what, code, brokerMessage);
         }
     }
 
@@ -60,7 +60,7 @@ public final class CommandException extends RuntimeException {
                     GROUP_AUTHORIZATION_FAILED,
                     CLUSTER_AUTHORIZATION_FAILED,
                     TRANSACTIONAL_ID_AUTHORIZATION_FAILED ->
-                " Log in as somebody who may (--login NAME), or have it allowed with tailrace rules allow.";
+                " Log in as a user with that permission (--login NAME), or have it allowed with tailrace rules allow.";
             case INVALID_REPLICATION_FACTOR -> " Use --replicas 1, or start more nodes.";
             case INVALID_CONFIG -> " (tailrace topics config TOPIC --all shows all there are)";
             case SECURITY_DISABLED ->

@@ -110,7 +110,7 @@ final class Link implements AutoCloseable {
             read(answer, (short) 18, (short) 0);
         } catch (SocketTimeoutException silent) {
             throw new CommandException(
-                    address + " accepts connections and says nothing; is it a broker, and is it well? Its log may tell",
+                    address + " accepts connections and says nothing; is it a broker, and is it well? Check its log",
                     silent);
         } catch (EOFException closed) {
             throw new CommandException(

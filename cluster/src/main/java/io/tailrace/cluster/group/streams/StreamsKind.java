@@ -70,7 +70,7 @@ public final class StreamsKind implements GroupKind {
         GroupAnswer answer =
                 switch (request) {
                     case StreamsRequest.Heartbeat beat -> heartbeats.decide(beat, turn);
-                    case StreamsRequest.DescribeTopology told -> note(told);
+                    case StreamsRequest.DescribeTopology report -> note(report);
                     case StreamsRequest.Describe describe -> describe(describe.groupId());
                     case MemberDisconnected gone -> disconnected(gone, turn);
                     default -> throw new IllegalArgumentException("not served: " + request.getClass());
@@ -90,26 +90,26 @@ public final class StreamsKind implements GroupKind {
     }
 
     /** Kept beside the log: the next coordinator asks for it again. */
-    private StreamsRequest.Noted note(StreamsRequest.DescribeTopology told) {
-        StreamsGroup group = find(told.groupId()).orElse(null);
-        if (group == null || group.member(told.memberId()) == null) {
+    private StreamsRequest.Noted note(StreamsRequest.DescribeTopology report) {
+        StreamsGroup group = find(report.groupId()).orElse(null);
+        if (group == null || group.member(report.memberId()) == null) {
             return new StreamsRequest.Noted(
-                    Errors.UNKNOWN_MEMBER_ID, "Member " + told.memberId() + " is not a member of the group.");
+                    Errors.UNKNOWN_MEMBER_ID, "Member " + report.memberId() + " is not a member of the group.");
         }
         if (group.topology()
-                .filter(known -> known.epoch() == told.topologyEpoch())
+                .filter(known -> known.epoch() == report.topologyEpoch())
                 .isEmpty()) {
             return new StreamsRequest.Noted(
                     Errors.INVALID_REQUEST,
-                    "The topology of the group is not that of epoch " + told.topologyEpoch() + ".");
+                    "The topology of the group is not that of epoch " + report.topologyEpoch() + ".");
         }
-        if (told.description().isTooLong()) {
+        if (report.description().isTooLong()) {
             group.soft().noteDescription(null);
             return new StreamsRequest.Noted(
                     Errors.INVALID_REQUEST,
                     "The description has more than " + TopologyDescription.MAX_CHARS + " characters.");
         }
-        group.soft().noteDescription(told.description());
+        group.soft().noteDescription(report.description());
         return new StreamsRequest.Noted(Errors.NONE, null);
     }
 

@@ -97,9 +97,9 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         if (before == null && group.size() == 1) {
             group.soft().begin(turn.nowMs() + rules.initialDelayMs(topics.groupConfigs(groupId)));
         }
-        Topology told = beat.topology();
-        if (told != null && brings(told, group)) {
-            turn.persist(StreamsRecords.topology(groupId, told));
+        Topology reported = beat.topology();
+        if (reported != null && brings(reported, group)) {
+            turn.persist(StreamsRecords.topology(groupId, reported));
             changed = true;
         }
         if (beat.offsets() != null) {
@@ -112,9 +112,9 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /** Whether this topology becomes the group's: the checks let no other one in, but for one that is behind. */
-    private static boolean brings(Topology told, StreamsGroup group) {
+    private static boolean brings(Topology reported, StreamsGroup group) {
         return group.topology()
-                .map(known -> !known.equals(told) && (told.epoch() >= known.epoch() || group.size() == 1))
+                .map(known -> !known.equals(reported) && (reported.epoch() >= known.epoch() || group.size() == 1))
                 .orElse(true);
     }
 

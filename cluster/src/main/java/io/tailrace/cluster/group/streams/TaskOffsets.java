@@ -21,8 +21,8 @@ public record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
         ends = known(ends);
     }
 
-    private static Map<TaskId, Long> known(Map<TaskId, Long> told) {
-        Map<TaskId, Long> known = new HashMap<>(told);
+    private static Map<TaskId, Long> known(Map<TaskId, Long> reported) {
+        Map<TaskId, Long> known = new HashMap<>(reported);
         known.values().removeIf(offset -> offset == UNKNOWN);
         return Map.copyOf(known);
     }

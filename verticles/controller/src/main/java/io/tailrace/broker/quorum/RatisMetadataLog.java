@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * another group is rejected.
  *
  * <pre>
- * dir/GROUP/current/   raft-meta (term, vote), raft-meta.kept (ours, of the last vote told), raft-meta.conf (voters), log_* (entries, each with a checksum)
+ * dir/GROUP/current/   raft-meta (term, vote), raft-meta.kept (ours, of the last vote sent), raft-meta.conf (voters), log_* (entries, each with a checksum)
  * dir/GROUP/sm/        snapshot.TERM_INDEX and its .md5; the newest two
  * dir/GROUP/in_use.lock
  * </pre>

@@ -55,7 +55,8 @@ final class KeyProof {
     }
 
     /** In time that does not depend on where the two differ. */
-    boolean isOf(PublicKey owned, String told) {
-        return MessageDigest.isEqual(of(owned).getBytes(StandardCharsets.UTF_8), told.getBytes(StandardCharsets.UTF_8));
+    boolean isOf(PublicKey owned, String proofText) {
+        return MessageDigest.isEqual(
+                of(owned).getBytes(StandardCharsets.UTF_8), proofText.getBytes(StandardCharsets.UTF_8));
     }
 }

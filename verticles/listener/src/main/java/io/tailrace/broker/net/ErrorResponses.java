@@ -39,7 +39,7 @@ final class ErrorResponses {
             // The bus loses, delays and refuses; all of it may be tried again.
             return new org.apache.kafka.common.errors.TimeoutException("no answer in time");
         }
-        return new UnknownServerException("the broker failed to answer; its log tells why");
+        return new UnknownServerException("the broker failed to answer; its log has the cause");
     }
 
     /** Whether the environment caused the failure rather than a bug, so that one log line is enough. */

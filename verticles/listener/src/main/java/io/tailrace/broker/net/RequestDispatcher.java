@@ -165,8 +165,8 @@ final class RequestDispatcher {
         }
         RequestHead head = request.head();
         if (!apis.serves(head.api().id, head.version())) {
-            return Future.failedFuture(new UnsupportedVersionException(
-                    head.api().name + " v" + head.version() + " is not served; ApiVersions tells which are"));
+            return Future.failedFuture(new UnsupportedVersionException(head.api().name + " v" + head.version()
+                    + " is not served; ApiVersions lists the versions that are"));
         }
         try {
             if (ConnectionState.isSasl(request.head().api())) {

@@ -19,6 +19,6 @@ public final class SaslAuthenticateApi implements KafkaApi<SaslAuthenticateReque
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, SaslAuthenticateRequestData request) {
-        return Future.failedFuture(new IllegalSaslStateException("nobody logs in here"));
+        return Future.failedFuture(new IllegalSaslStateException("this listener does not use SASL"));
     }
 }

@@ -24,6 +24,6 @@ public final class SaslHandshakeApi implements KafkaApi<SaslHandshakeRequestData
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, SaslHandshakeRequestData request) {
-        return Future.failedFuture(new IllegalSaslStateException("nobody logs in here"));
+        return Future.failedFuture(new IllegalSaslStateException("this listener does not use SASL"));
     }
 }

@@ -132,10 +132,10 @@ public record StreamsGroupHeartbeatApi(
                 : new TaskOffsets(offsets(request.taskOffsets()), offsets(request.taskEndOffsets()));
     }
 
-    private static Map<TaskId, Long> offsets(@Nullable List<StreamsGroupHeartbeatRequestData.TaskOffset> told) {
+    private static Map<TaskId, Long> offsets(@Nullable List<StreamsGroupHeartbeatRequestData.TaskOffset> reported) {
         Map<TaskId, Long> offsets = new HashMap<>();
-        if (told != null) {
-            told.forEach(task -> offsets.put(new TaskId(task.subtopologyId(), task.partition()), task.offset()));
+        if (reported != null) {
+            reported.forEach(task -> offsets.put(new TaskId(task.subtopologyId(), task.partition()), task.offset()));
         }
         return offsets;
     }

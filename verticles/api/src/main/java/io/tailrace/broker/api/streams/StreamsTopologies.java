@@ -21,12 +21,12 @@ final class StreamsTopologies {
 
     private StreamsTopologies() {}
 
-    static @Nullable Topology read(StreamsGroupHeartbeatRequestData.@Nullable Topology told) {
-        return told == null
+    static @Nullable Topology read(StreamsGroupHeartbeatRequestData.@Nullable Topology sent) {
+        return sent == null
                 ? null
                 : new Topology(
-                        told.epoch(),
-                        told.subtopologies().stream()
+                        sent.epoch(),
+                        sent.subtopologies().stream()
                                 .map(subtopology -> new Subtopology(
                                         subtopology.subtopologyId(),
                                         subtopology.sourceTopics(),
