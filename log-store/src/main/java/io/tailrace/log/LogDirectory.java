@@ -25,6 +25,7 @@ final class LogDirectory {
     private long freeBytes = Long.MAX_VALUE;
     private long askAgainMs = Long.MIN_VALUE;
     private int partitions;
+    private boolean syncsTogether;
     private final Journal<PartitionLog> journal;
     private final OldJournals oldJournals;
 
@@ -47,6 +48,16 @@ final class LogDirectory {
     /** Where small appends are made durable. */
     Journal<PartitionLog> journal() {
         return journal;
+    }
+
+    /** Notes whether the last sync of several files took one call. */
+    void syncsTogether(boolean together) {
+        syncsTogether = together;
+    }
+
+    /** Returns whether a partition's batches of this turn go through the journal. */
+    boolean journals(long logBytes, long turnBytes, int logs) {
+        return journal.policy().takes(logBytes, turnBytes, logs, syncsTogether);
     }
 
     /** Sets the journals of earlier starts aside once no partition needs them. */

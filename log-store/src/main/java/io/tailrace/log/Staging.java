@@ -141,7 +141,7 @@ final class Staging {
                 if (!log.home().equals(home)) {
                     continue;
                 }
-                if (staging.isJournalable() && home.journal().policy().takes(staging.bytes, turnBytes, staged.size())) {
+                if (staging.isJournalable() && home.journals(staging.bytes, turnBytes, staged.size())) {
                     small.add(staging);
                     smallBytes += staging.bytes;
                 } else {

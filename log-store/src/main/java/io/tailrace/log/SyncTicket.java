@@ -2,6 +2,7 @@
 package io.tailrace.log;
 
 import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SharedFile;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
@@ -13,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -53,10 +55,23 @@ public final class SyncTicket {
         Spread NONE = pieces -> pieces.forEach(Runnable::run);
 
         void run(List<Runnable> pieces);
+
+        /**
+         * Makes the files of a log directory durable with one call, where that is safe and quick.
+         *
+         * @return false if it did nothing
+         * @throws StorageException if the sync failed
+         */
+        default boolean syncTogether(Path directory, List<DiskFile> files) {
+            return false;
+        }
     }
 
     /** How many pieces a ticket is cut into. Four got nearly all of what there was to gain on the disks that were measured. */
     public static final int PIECES = 4;
+
+    /** Syncing files together takes two calls, so it pays from this many. */
+    private static final int FEWEST_TOGETHER = 3;
 
     private record Step(LogDirectory directory, Runnable work) {}
 
@@ -93,6 +108,9 @@ public final class SyncTicket {
     // Written by sync threads, read by the shard's once it has the outcome: the hand-over orders the two.
     private final Map<LogDirectory, StorageException> failed = new LinkedHashMap<>();
     private boolean lackedRoom;
+
+    /** The result of each {@link Spread#syncTogether}. */
+    private final Map<LogDirectory, Boolean> together = new ConcurrentHashMap<>();
 
     SyncTicket(Disk disk) {
         this.disk = disk;
@@ -138,6 +156,7 @@ public final class SyncTicket {
     /** On the shard's thread, after a success. */
     void finishWork() {
         works.forEach(work -> work.done.run());
+        together.forEach(LogDirectory::syncsTogether);
     }
 
     List<SharedFile> files(LogDirectory directory) {
@@ -210,10 +229,7 @@ public final class SyncTicket {
     /** As {@link #sync()}, with help. */
     public void sync(Spread spread) {
         run(works.stream().map(work -> new Step(work.directory, work.work)).toList(), spread);
-        List<Step> syncs = new ArrayList<>();
-        files.forEach((directory, shared) -> shared.forEach(
-                file -> syncs.add(new Step(directory, () -> file.file().sync()))));
-        run(syncs, spread);
+        syncFiles(spread);
         run(
                 writes.stream()
                         .map(write -> new Step(write.directory, () -> writeUnlessGone(write)))
@@ -227,6 +243,33 @@ public final class SyncTicket {
         if (first != null) {
             throw first;
         }
+    }
+
+    private void syncFiles(Spread spread) {
+        List<Step> attempts = new ArrayList<>();
+        files.forEach((directory, shared) -> {
+            // Syncing together also writes the segments that the journal is there to spare.
+            if (shared.size() >= FEWEST_TOGETHER && shared.size() >= journaledLogs()) {
+                List<DiskFile> group = shared.stream().map(SharedFile::file).toList();
+                attempts.add(new Step(
+                        directory, () -> together.put(directory, spread.syncTogether(directory.path(), group))));
+            }
+        });
+        run(attempts, spread);
+        List<Step> singly = new ArrayList<>();
+        files.forEach((directory, shared) -> {
+            if (!together.getOrDefault(directory, false)) {
+                shared.forEach(
+                        file -> singly.add(new Step(directory, () -> file.file().sync())));
+            }
+        });
+        run(singly, spread);
+    }
+
+    private long journaledLogs() {
+        return promises.stream()
+                .filter(promise -> promise.place == Place.JOURNAL)
+                .count();
     }
 
     /** Gives the files back, whatever became of them. */

@@ -4,13 +4,16 @@ package io.tailrace.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.disk.SimDisk;
 import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.journal.JournalPolicy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,62 @@ class SyncTicketTest {
         disk = disk.afterCrash(new Random(1));
         shard = open();
         assertThat(shard.partitions()).hasSize(PARTITIONS).allMatch(log -> log.logEndOffset() == 1);
+    }
+
+    @Test
+    void filesThatWereSyncedTogetherAreDurable() {
+        List<Integer> groups = new ArrayList<>();
+        SyncTicket ticket = writeToAll();
+
+        ticket.sync(together(files -> {
+            groups.add(files.size());
+            files.forEach(DiskFile::sync);
+        }));
+        shard.onSynced(ticket);
+
+        assertThat(groups).containsExactly(PARTITIONS);
+        disk = disk.afterCrash(new Random(1));
+        shard = open();
+        assertThat(shard.partitions()).hasSize(PARTITIONS).allMatch(log -> log.logEndOffset() == 1);
+    }
+
+    @Test
+    void aFailedSyncOfAllFilesTakesTheLogsOffline() {
+        StorageException failure = new StorageException(StorageException.Kind.IO, "syncfs failed");
+        SyncTicket ticket = writeToAll();
+
+        assertThatThrownBy(() -> ticket.sync(together(files -> {
+                    throw failure;
+                })))
+                .isSameAs(failure);
+        shard.onSyncFailed(ticket, failure);
+
+        assertThat(shard.partitions()).noneMatch(PartitionLog::isOnline);
+    }
+
+    @Test
+    void largeBatchesSkipTheJournalWhileOneCallSyncsAllFiles() {
+        JournalPolicy policy = JournalPolicy.DEFAULT;
+
+        assertThat(policy.takes(60_000, 720_000, 12, false)).isTrue();
+        assertThat(policy.takes(60_000, 720_000, 12, true)).isFalse();
+        assertThat(policy.takes(16_000, 192_000, 12, true)).as("small batches").isTrue();
+        assertThat(policy.takes(60_000, 60_000, 1, true)).as("a small turn").isTrue();
+    }
+
+    private SyncTicket.Spread together(Consumer<List<DiskFile>> sync) {
+        return new SyncTicket.Spread() {
+            @Override
+            public void run(List<Runnable> work) {
+                backwards.run(work);
+            }
+
+            @Override
+            public boolean syncTogether(Path directory, List<DiskFile> files) {
+                sync.accept(files);
+                return true;
+            }
+        };
     }
 
     @Test

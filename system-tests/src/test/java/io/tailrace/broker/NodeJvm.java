@@ -23,6 +23,11 @@ public final class NodeJvm {
     private static final String PACKAGED = System.getProperty("tailrace.test.jar", "");
 
     private static final String MAIN = "io.tailrace.broker.Main";
+
+    /** The jar's manifest grants this to {@code java -jar} only. Without it, nodes never use {@code syncfs}. */
+    private static final List<String> ACCESS =
+            List.of("--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
+
     private static final long PATIENCE_S = 180;
 
     /** The JVM's flag for the archive, once it is known whether there is one; guarded by the class. */
@@ -46,6 +51,7 @@ public final class NodeJvm {
         List<String> command = new ArrayList<>();
         command.add(java());
         command.addAll(flags);
+        command.addAll(ACCESS);
         if (PACKAGED.isEmpty()) {
             command.addAll(List.of("-cp", System.getProperty("java.class.path")));
         } else {
@@ -91,6 +97,7 @@ public final class NodeJvm {
     private static void record(Path jar, String flag) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(java()));
         command.addAll(SMALL);
+        command.addAll(ACCESS);
         command.addAll(List.of(flag, "-cp", jar.toString(), MAIN, "warm-up"));
         Path log = jar.resolveSibling("tests-archive.log");
         Process recording = new ProcessBuilder(command)

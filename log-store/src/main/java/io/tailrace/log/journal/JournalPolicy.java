@@ -20,8 +20,13 @@ public record JournalPolicy(int fileBytes, int maxLogBytes, int maxTurnBytes, in
         return fileBytes > 0;
     }
 
-    /** Whether a partition's batches go through the journal. */
+    /** Whether a partition's batches go through the journal, on a disk that syncs each file. */
     public boolean takes(long logBytes, long turnBytes, int logs) {
         return isOn() && logBytes <= maxLogBytes && (turnBytes <= maxTurnBytes || logs > fewLogs);
+    }
+
+    /** @param syncsTogether whether one call syncs many files. In a large turn, the journal then pays only for batches of half the size */
+    public boolean takes(long logBytes, long turnBytes, int logs, boolean syncsTogether) {
+        return takes(syncsTogether && turnBytes > maxTurnBytes ? 2 * logBytes : logBytes, turnBytes, logs);
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.broker.net;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.ReferenceCountUtil;
 import io.tailrace.protocol.MalformedFrameException;
 import io.tailrace.protocol.RequestHead;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>One event loop uses it. It owns the buffers that it is fed; the caller owns the frames that it returns.
  */
 public final class FrameAssembler {
+
+    /** Reuses the memory of large frames. Netty's default allocator would ask the kernel for new, zeroed pages. */
+    public static final ByteBufAllocator POOL = PooledByteBufAllocator.DEFAULT;
 
     static final int FIRST_BYTES = 64 * 1024;
     static final int SECOND_BYTES = 2 * 1024 * 1024;

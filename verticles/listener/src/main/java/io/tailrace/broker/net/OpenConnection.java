@@ -21,7 +21,7 @@ record OpenConnection(
         SslHandler ssl = channel.pipeline().get(SslHandler.class);
         boolean isBare = ssl == null && channel.pipeline().get(WebSocketBytes.class) == null;
         FrameIntake intake =
-                new FrameIntake(channel.alloc(), services.ports().memory().frames());
+                new FrameIntake(FrameAssembler.POOL, services.ports().memory().frames());
         if (isBare) {
             channel.channel().config().setRecvByteBufAllocator(new FrameReads(intake::target));
         } else if (ssl != null) {

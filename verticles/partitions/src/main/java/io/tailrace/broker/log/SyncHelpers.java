@@ -2,6 +2,8 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.log.SyncTicket;
+import io.tailrace.log.disk.DiskFile;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -21,6 +23,7 @@ final class SyncHelpers implements SyncTicket.Spread {
     private static final int IDLE_S = 10;
 
     private final ThreadPoolExecutor threads;
+    private final FileSystemSync fileSystem = new FileSystemSync(LinuxCalls::get, System::nanoTime);
 
     SyncHelpers(int shard) {
         AtomicInteger number = new AtomicInteger();
@@ -50,6 +53,11 @@ final class SyncHelpers implements SyncTicket.Spread {
         if (first != null) {
             throw first;
         }
+    }
+
+    @Override
+    public boolean syncTogether(Path directory, List<DiskFile> files) {
+        return fileSystem.sync(directory, files);
     }
 
     private static void run(Runnable piece, CountDownLatch left, AtomicReference<RuntimeException> failure) {

@@ -74,7 +74,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext channel) {
-        frames = new FrameAssembler(channel.alloc(), 1, bytes -> true);
+        frames = new FrameAssembler(FrameAssembler.POOL, 1, bytes -> true);
         tls = handshaken == null ? null : new TlsRecords(handshaken.engine(), channel);
     }
 

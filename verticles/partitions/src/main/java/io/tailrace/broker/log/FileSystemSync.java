@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.StorageException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Syncs several files with one {@code syncfs}, which commits the file system once instead of once for each file.
+ *
+ * <p>The call also writes every other unsynced file of that file system. So this class declines while much data is unsynced, and for a while after slow
+ * calls. The caller then syncs each file. {@code docs/decisions/0042} explains each rule. Safe from any thread.
+ */
+final class FileSystemSync {
+
+    /** What this class needs from the operating system. */
+    interface Kernel {
+
+        /** Returns the type of the directory's file system, such as {@code ext4}. */
+        String type(Path directory) throws IOException;
+
+        /** Returns whether the file is on the directory's file system. A link to a partition's folder may lead to another disk. */
+        boolean contains(Path directory, FileChannel file) throws IOException;
+
+        /** Returns how many bytes all programs have written and the kernel has not. */
+        long dirtyBytes() throws IOException;
+
+        /** Syncs the file system of this file; returns false if that fails. */
+        boolean syncFileSystem(FileChannel file);
+
+        /** Returns false if the kernel has failed to write a page of this file. It reports the same errors as {@code fdatasync}. */
+        boolean wasWritten(FileChannel file);
+    }
+
+    /** A node that rarely syncs several files never pays for linking the calls. */
+    static final int FIRST_SYNCS = 32;
+
+    static final long MAX_DIRTY_BYTES = 64 << 20;
+    static final long SLOW_NANOS = 25_000_000;
+    static final long PAUSE_NANOS = 10_000_000_000L;
+
+    /** A sync of many files may take this much longer for each. */
+    private static final long FILE_NANOS = 100_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(FileSystemSync.class);
+
+    /** Network and FUSE file systems may return from {@code syncfs} before the data is durable. */
+    private static final Set<String> TYPES = Set.of("ext4", "xfs");
+
+    private final Supplier<Optional<Kernel>> calls;
+    private final LongSupplier clock;
+    private final Map<Path, Boolean> suitableDirectories = new HashMap<>();
+    private final Map<FileChannel, Boolean> suitableFiles = new WeakHashMap<>();
+    private int syncs;
+    private long usualNanos;
+    private long pausedUntilNanos;
+
+    /** @param clock returns nanoseconds */
+    FileSystemSync(Supplier<Optional<Kernel>> calls, LongSupplier clock) {
+        this.calls = calls;
+        this.clock = clock;
+        this.pausedUntilNanos = clock.getAsLong();
+    }
+
+    /**
+     * Blocks until the files are durable.
+     *
+     * @return false if it did nothing, and the caller must sync each file
+     * @throws StorageException if the sync failed
+     */
+    boolean sync(Path directory, List<DiskFile> files) {
+        List<FileChannel> channels = new ArrayList<>(files.size());
+        files.forEach(file -> file.channel().ifPresent(channels::add));
+        Kernel kernel =
+                channels.size() < files.size() || !isDue() ? null : calls.get().orElse(null);
+        if (kernel == null || !isSuitable(kernel, directory, channels)) {
+            return false;
+        }
+        long began = clock.getAsLong();
+        if (!kernel.syncFileSystem(channels.getFirst()) || !channels.stream().allMatch(kernel::wasWritten)) {
+            throw new StorageException(StorageException.Kind.IO, "cannot sync the file system of " + directory);
+        }
+        // After overwrites that change no metadata, syncfs need not flush the device's cache. This call does.
+        files.getFirst().sync();
+        measured(clock.getAsLong() - began - FILE_NANOS * files.size());
+        return true;
+    }
+
+    private synchronized boolean isDue() {
+        if (syncs < FIRST_SYNCS) {
+            syncs++;
+            return false;
+        }
+        return clock.getAsLong() - pausedUntilNanos >= 0;
+    }
+
+    private synchronized boolean isSuitable(Kernel kernel, Path directory, List<FileChannel> files) {
+        try {
+            if (!suitableDirectories.containsKey(directory)) {
+                suitableDirectories.put(directory, TYPES.contains(kernel.type(directory)));
+            }
+            if (!suitableDirectories.getOrDefault(directory, false) || kernel.dirtyBytes() > MAX_DIRTY_BYTES) {
+                return false;
+            }
+            for (FileChannel file : files) {
+                if (!suitableFiles.containsKey(file)) {
+                    suitableFiles.put(file, kernel.contains(directory, file));
+                }
+            }
+            return files.stream().allMatch(file -> suitableFiles.getOrDefault(file, false));
+        } catch (IOException e) {
+            LOG.debug("cannot inspect the file system of {}, so the node syncs each file", directory, e);
+            pause();
+            return false;
+        }
+    }
+
+    private synchronized void measured(long nanos) {
+        usualNanos += (Math.max(0, nanos) - usualNanos) / 8;
+        if (usualNanos > SLOW_NANOS) {
+            pause();
+        }
+    }
+
+    private void pause() {
+        pausedUntilNanos = clock.getAsLong() + PAUSE_NANOS;
+        usualNanos = SLOW_NANOS / 2;
+    }
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import java.io.FileDescriptor;
+import java.io.IOException;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The system calls behind {@link FileSystemSync}. They need {@code java.lang.foreign}, which is final in Java 22. The project compiles for Java 21, so this
+ * class links them by reflection. Safe from any thread.
+ */
+final class LinuxCalls implements FileSystemSync.Kernel {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LinuxCalls.class);
+
+    private static final int SYNC_FILE_RANGE_WAIT_BEFORE = 1;
+
+    /** The line "Dirty:" is in this part of {@code /proc/meminfo}. */
+    private static final int MEMINFO_BYTES = 1024;
+
+    private final MethodHandle descriptor;
+    private final MethodHandle syncfs;
+    private final MethodHandle syncFileRange;
+    private final FileChannel meminfo;
+
+    /** Linking takes a moment, so the first use starts it on another thread. */
+    private static final class Linked {
+        static final CompletableFuture<Optional<FileSystemSync.Kernel>> CALLS =
+                CompletableFuture.supplyAsync(LinuxCalls::link);
+    }
+
+    private LinuxCalls() throws ReflectiveOperationException, IOException {
+        Field field = Class.forName("sun.nio.ch.FileChannelImpl").getDeclaredField("fd");
+        Method number = Class.forName("sun.nio.ch.IOUtil").getDeclaredMethod("fdVal", FileDescriptor.class);
+        field.setAccessible(true);
+        number.setAccessible(true);
+        MethodHandles.Lookup lookup = MethodHandles.lookup();
+        descriptor = MethodHandles.filterReturnValue(lookup.unreflectGetter(field), lookup.unreflect(number));
+        syncfs = function("syncfs", "JAVA_INT");
+        syncFileRange = function("sync_file_range", "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
+        meminfo = FileChannel.open(Path.of("/proc/meminfo"));
+    }
+
+    /** Returns the calls, or nothing if they are not linked yet, or this Java or this system does not have them. */
+    static Optional<FileSystemSync.Kernel> get() {
+        return Linked.CALLS.getNow(Optional.empty());
+    }
+
+    static Optional<FileSystemSync.Kernel> link() {
+        if (!isSupported()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(new LinuxCalls());
+        } catch (ReflectiveOperationException | IOException | RuntimeException e) {
+            LOG.debug("syncfs is not available, so the node syncs each file", e);
+            return Optional.empty();
+        }
+    }
+
+    static boolean isSupported() {
+        return Runtime.version().feature() >= 22
+                && System.getProperty("os.arch").endsWith("64")
+                && reportsErrors(System.getProperty("os.name"), System.getProperty("os.version"));
+    }
+
+    /** Before Linux 5.17, {@code syncfs} can return success although the file system failed to commit. */
+    static boolean reportsErrors(String system, String version) {
+        String[] parts = version.split("\\D", -1);
+        return system.equals("Linux")
+                && version.matches("\\d{1,4}\\.\\d{1,4}(\\D.*)?")
+                && Integer.parseInt(parts[0]) * 10_000 + Integer.parseInt(parts[1]) >= 5 * 10_000 + 17;
+    }
+
+    @Override
+    public String type(Path directory) throws IOException {
+        return Files.getFileStore(directory).type();
+    }
+
+    @Override
+    public boolean contains(Path directory, FileChannel file) throws IOException {
+        Path open = Path.of("/proc/self/fd/" + number(file));
+        return Files.getAttribute(open, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"));
+    }
+
+    @Override
+    public long dirtyBytes() throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(MEMINFO_BYTES);
+        meminfo.read(bytes, 0);
+        String text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.ISO_8859_1);
+        int start = text.indexOf("\nDirty:");
+        int end = text.indexOf(" kB", start);
+        if (start < 0 || end < 0) {
+            return Long.MAX_VALUE;
+        }
+        return Long.parseLong(text.substring(start + "\nDirty:".length(), end).trim()) << 10;
+    }
+
+    @Override
+    public boolean syncFileSystem(FileChannel file) {
+        try {
+            return (int) syncfs.invokeExact(number(file)) == 0;
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot call syncfs", e);
+        }
+    }
+
+    @Override
+    public boolean wasWritten(FileChannel file) {
+        try {
+            return (int) syncFileRange.invokeExact(number(file), 0L, 0L, SYNC_FILE_RANGE_WAIT_BEFORE) == 0;
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot call sync_file_range", e);
+        }
+    }
+
+    private int number(FileChannel file) {
+        try {
+            return (int) descriptor.invoke(file);
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot read the descriptor of " + file, e);
+        }
+    }
+
+    /** Links a function of the C library that returns an int. The parameters are names of constants in {@code ValueLayout}. */
+    private static MethodHandle function(String name, String... parameters) throws ReflectiveOperationException {
+        Object linker = foreign("Linker").getMethod("nativeLinker").invoke(null);
+        Object library = foreign("Linker").getMethod("defaultLookup").invoke(linker);
+        Object found = foreign("SymbolLookup").getMethod("find", String.class).invoke(library, name);
+        Object layouts = Array.newInstance(foreign("MemoryLayout"), parameters.length);
+        for (int i = 0; i < parameters.length; i++) {
+            Array.set(layouts, i, layout(parameters[i]));
+        }
+        Object signature = foreign("FunctionDescriptor")
+                .getMethod("of", foreign("MemoryLayout"), layouts.getClass())
+                .invoke(null, layout("JAVA_INT"), layouts);
+        Object options = Array.newInstance(foreign("Linker$Option"), 0);
+        return (MethodHandle) foreign("Linker")
+                .getMethod(
+                        "downcallHandle", foreign("MemorySegment"), foreign("FunctionDescriptor"), options.getClass())
+                .invoke(linker, ((Optional<?>) found).orElseThrow(), signature, options);
+    }
+
+    private static Object layout(String name) throws ReflectiveOperationException {
+        return foreign("ValueLayout").getField(name).get(null);
+    }
+
+    private static Class<?> foreign(String name) throws ClassNotFoundException {
+        return Class.forName("java.lang.foreign." + name);
+    }
+}
