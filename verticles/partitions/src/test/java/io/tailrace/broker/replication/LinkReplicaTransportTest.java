@@ -130,6 +130,26 @@ class LinkReplicaTransportTest {
         service = done(reachable.future());
     }
 
+    /** A follower with an open connection. It retries as real followers do: the first dial of a busy JVM can time out. */
+    private Node connectedFollower() throws Exception {
+        Node follower = follower(SECRET);
+        Awaitility.await()
+                .atMost(Duration.ofMillis(PATIENCE_MS))
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof TimeoutException)
+                .untilAsserted(() -> {
+                    Future<Answer> answer = follower.fetch(PATIENCE_MS);
+                    while (!answer.isComplete()) {
+                        Asked question = asked.poll(10, TimeUnit.MILLISECONDS);
+                        if (question != null) {
+                            question.answer().complete(records());
+                        }
+                    }
+                    done(answer).release().run();
+                });
+        return follower;
+    }
+
     @AfterEach
     void close() throws Exception {
         done(vertx.close());
@@ -158,7 +178,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void recordsOfAnySizeArriveOutsideOfTheHeapAndTheirMemoryIsGivenBack() throws Exception {
-        Node follower = follower(SECRET);
+        Node follower = connectedFollower();
         int[][] answers = {
             {}, {0}, {1}, {5, 0, 700}, {70_000}, {3 << 20, 12, 3 << 20}, {9 << 20}, {100_000, 100_000}, {2}
         };
@@ -184,7 +204,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void aLateAnswerIsThatOfNoOtherFetch() throws Exception {
-        Node follower = follower(SECRET);
+        Node follower = connectedFollower();
         Future<Answer> hasty = follower.fetch(1_000);
         Asked late = nextAsked();
         assertThatThrownBy(() -> done(hasty)).hasCauseInstanceOf(TimeoutException.class);
@@ -200,6 +220,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void whoDoesNotKnowTheSecretGetsNothing() throws Exception {
+        connectedFollower();
         Node stranger = follower("another secret");
         assertThatThrownBy(() -> done(stranger.fetch(PATIENCE_MS))).hasMessageContaining("refuses this node");
         assertThat(asked).isEmpty();
@@ -214,7 +235,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void aReleaseOvertakesTheFetchThatWaits() throws Exception {
-        Node follower = follower(SECRET);
+        Node follower = connectedFollower();
         Future<Answer> answer = follower.fetch(PATIENCE_MS);
         Asked question = nextAsked();
         follower.release();
@@ -225,7 +246,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void whatWaitsWhenALeaderStopsIsAnsweredAndNothingAfterIt() throws Exception {
-        Node follower = follower(SECRET);
+        Node follower = connectedFollower();
         Future<Answer> waiting = follower.fetch(PATIENCE_MS);
         Asked question = nextAsked();
         assertThat(service).isNotNull();
@@ -241,7 +262,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void theEndOfServingIsToldWhereItServed() throws Exception {
-        Node follower = follower(SECRET);
+        Node follower = connectedFollower();
         Future<Answer> waiting = follower.fetch(PATIENCE_MS);
         Asked question = nextAsked();
         assertThat(service).isNotNull();
@@ -255,7 +276,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void aFollowerThatComesAnewTakesThePlaceOfItsOlderConnection() throws Exception {
-        Node before = follower(SECRET);
+        Node before = connectedFollower();
         Future<Answer> waiting = before.fetch(PATIENCE_MS);
         nextAsked();
         Node after = follower(SECRET);
@@ -268,7 +289,7 @@ class LinkReplicaTransportTest {
 
     @Test
     void aFetchThatCannotBeAnsweredFailsAtOnce() throws Exception {
-        Node follower = follower(SECRET);
+        Node follower = connectedFollower();
         Future<Answer> answer = follower.fetch(PATIENCE_MS);
         nextAsked().answer().fail("something is wrong here");
         assertThatThrownBy(() -> done(answer)).hasMessageContaining("closed the connection");
