@@ -30,7 +30,7 @@ public final class NodeJvm {
 
     private static final long PATIENCE_S = 180;
 
-    /** The JVM's flag for the archive, once it is known whether there is one; guarded by the class. */
+    /** The JVM's flags for the archive, once it is known whether there is one; guarded by the class. */
     private static List<String> archive;
 
     private NodeJvm() {}
@@ -83,9 +83,13 @@ public final class NodeJvm {
                 Files.deleteIfExists(file); // classes of another build cause obscure failures
                 record(jar, (isAot ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + file);
             }
-            return Files.exists(file)
-                    ? List.of((isAot ? "-XX:AOTCache=" : "-XX:SharedArchiveFile=") + file)
-                    : List.of();
+            if (Files.notExists(file)) {
+                return List.of();
+            }
+            // As the launcher: a node would otherwise compile the hot methods of the training run at its start.
+            return isAot
+                    ? List.of("-XX:AOTCache=" + file, "-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining")
+                    : List.of("-XX:SharedArchiveFile=" + file);
         } catch (IOException e) {
             throw new AssertionError(e);
         } catch (InterruptedException e) {

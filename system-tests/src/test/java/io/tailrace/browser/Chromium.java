@@ -34,6 +34,16 @@ final class Chromium implements AutoCloseable {
     /** A name that browsers do not take for this machine, and so for no secure context. */
     static final String ELSEWHERE = "console.test";
 
+    /** Saves CPU that no page needs: an emulated graphics card, spare processes, and the browser's own toolbar and pop-ups. */
+    private static final List<String> FRUGAL = List.of(
+            "--disable-gpu",
+            "--disable-component-update",
+            "--disable-features=SpareRendererForSitePerProcess,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton,"
+                    + "WebUIOmniboxPopup,WebUIOmniboxAimPopup");
+
+    /** With less, as in many containers, the browser's processes share memory through files on disk. */
+    private static final long SHARED_MEMORY_BYTES = 2L << 30;
+
     private static final String LOOK =
             """
             const done = arguments[arguments.length - 1];
@@ -53,8 +63,11 @@ final class Chromium implements AutoCloseable {
     /** @param downloads where files go that pages save */
     Chromium(Path downloads) {
         ChromeOptions options = new ChromeOptions();
-        options.addArguments(
-                "--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1440,900", "--lang=en");
+        options.addArguments("--headless=new", "--no-sandbox", "--window-size=1440,900", "--lang=en");
+        options.addArguments(FRUGAL);
+        if (new File("/dev/shm").getUsableSpace() < SHARED_MEMORY_BYTES) {
+            options.addArguments("--disable-dev-shm-usage");
+        }
         options.addArguments("--host-resolver-rules=MAP " + ELSEWHERE + " 127.0.0.1");
         options.setExperimentalOption(
                 "prefs",

@@ -67,6 +67,7 @@ public final class Certificates {
     private static void keytool(Object... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+        command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
         for (int i = 0; i < arguments.length - 1; i++) {
             command.add((String) arguments[i]);
         }
