@@ -103,13 +103,14 @@
     <!-- Of the checks of main code (profile error-prone) all but two: tests pass null on purpose, and read back what they sent without looking at the future. -->
     <lint.tests>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:EqualsGetClass:ERROR -Xep:IntLongMath:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:MissingOverride:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:DefaultCharset:ERROR -Xep:StreamResourceLeak:ERROR -Xep:WaitNotInLoop:ERROR -Xep:ThreadPriorityCheck:ERROR -Xep:JdkObsolete:ERROR</lint.tests>
     <palantir.version>2.72.0</palantir.version>
-    <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need. -->
-    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED</test.jvm.args>
+    <!-- The first compiler only: tests are over before the second has paid for itself, and it takes the core that brokers need.
+         That flag shrinks the code cache to 48 MiB; the JVM would keep discarding compiled code, each time in a full collection. -->
+    <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED</test.jvm.args>
     <!-- tags of integration tests: which to run, all if empty, and which not -->
     <test.groups/>
     <test.groups.excluded>browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
-    <!-- So many classes of integration tests run at a time, except @Isolated ones. Tests often wait: three keep two cores busy. -->
-    <test.classes.at.a.time>3</test.classes.at.a.time>
+    <!-- At most so many classes of integration tests run at a time. More than three run only while cores are idle: WhileCoresIdle. -->
+    <test.classes.at.a.time>5</test.classes.at.a.time>
   </properties>
 
   <dependencyManagement>
@@ -434,7 +435,7 @@
           <version>3.5.3</version>
           <configuration>
             <!-- Room for the brokers of several classes. More than one JVM would not do: Maven's own, which may be of 17, would load the classes. -->
-            <argLine>${test.jvm.args} -Xmx2g</argLine>
+            <argLine>${test.jvm.args} -Xmx3g</argLine>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <groups>${test.groups}</groups>
@@ -442,12 +443,14 @@
             <runOrder>alphabetical</runOrder>
             <properties>
               <configurationParameters>
+                junit.jupiter.extensions.autodetection.enabled=true
                 junit.jupiter.execution.parallel.enabled=true
                 junit.jupiter.execution.parallel.config.executor-service=WORKER_THREAD_POOL
                 junit.jupiter.execution.parallel.mode.default=same_thread
                 junit.jupiter.execution.parallel.mode.classes.default=concurrent
                 junit.jupiter.execution.parallel.config.strategy=fixed
                 junit.jupiter.execution.parallel.config.fixed.parallelism=${test.classes.at.a.time}
+                junit.jupiter.execution.parallel.config.fixed.max-pool-size=64
               </configurationParameters>
             </properties>
           </configuration>
@@ -466,10 +469,10 @@
           <version>3.0.0</version>
           <configuration>
             <java>
+              <!-- It also removes unused imports. -->
               <palantirJavaFormat>
                 <version>${palantir.version}</version>
               </palantirJavaFormat>
-              <removeUnusedImports/>
               <licenseHeader>
                 <content>// SPDX-License-Identifier: Apache-2.0</content>
               </licenseHeader>

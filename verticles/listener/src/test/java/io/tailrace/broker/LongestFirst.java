@@ -10,23 +10,24 @@ import org.junit.jupiter.api.ClassOrdererContext;
 /** Starts the longest test classes first, so that none of them runs alone at the end. The other classes keep their order. */
 public final class LongestFirst implements ClassOrderer {
 
-    /** The slowest classes that {@code .ci/run} lists, in that order. */
+    /** The slowest classes that {@code .ci/run} lists. The second to fourth need no {@code NodeJvm}, which first records its archive. */
     private static final List<String> LONGEST = List.of(
             "ShareChaosIT",
             "ConsolePagesIT",
-            "ShareMeasuresIT",
-            "ReplicationIT",
+            "TutorialIT",
+            "ConsoleRecordsIT",
             "ChaosIT",
+            "ShareMeasuresIT",
+            "ClusterTransactionsIT",
+            "ScalingIT",
+            "ClusterGroupsIT",
+            "ReplicationIT",
             "ClusterIT",
             "RollingIT",
             "ReactiveGroupsIT",
             "GroupsIT",
-            "ScalingIT",
             "LargeRecordsIT",
-            "ClusterGroupsIT",
-            "ClusterTransactionsIT",
             "CompactionIT",
-            "ConsoleRecordsIT",
             "ClusterToolsIT",
             "KilledMembersIT",
             "GatewayClusterIT",
