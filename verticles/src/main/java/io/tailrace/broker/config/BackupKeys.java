@@ -2,6 +2,7 @@
 package io.tailrace.broker.config;
 
 import io.tailrace.broker.backup.BackupRules;
+import io.tailrace.broker.backup.store.AwsRole;
 import io.tailrace.broker.backup.store.S3Login;
 import io.tailrace.broker.backup.store.StoreAddress;
 import java.net.URI;
@@ -57,7 +58,7 @@ public final class BackupKeys {
     static final Key<Optional<String>> KEY_ID = Key.optional(
             "backup.s3.access.key.id",
             "any text",
-            "Logs in to the bucket. Empty: backup.s3.credentials.file, else the variable AWS_ACCESS_KEY_ID.");
+            "Logs in to the bucket. Empty: backup.s3.credentials.file, else the key or role that AWS's variables name.");
 
     static final Key<Optional<String>> SECRET_KEY =
             Key.password("backup.s3.secret.access.key", "The secret of backup.s3.access.key.id.");
@@ -67,8 +68,23 @@ public final class BackupKeys {
             "a file",
             "Credentials in AWS's format, profile default. Read for each request, so another program can renew them.");
 
-    static final List<Key<?>> KEYS =
-            List.of(TO, SECRET, INTERVAL, RETENTION, TIMEOUT, ENDPOINT, REGION, KEY_ID, SECRET_KEY, CREDENTIALS_FILE);
+    static final Key<Boolean> INSTANCE_ROLE = Key.flag(
+            "backup.s3.instance.role",
+            false,
+            "Without other credentials, gets those of the EC2 instance's role from its metadata service.");
+
+    static final List<Key<?>> KEYS = List.of(
+            TO,
+            SECRET,
+            INTERVAL,
+            RETENTION,
+            TIMEOUT,
+            ENDPOINT,
+            REGION,
+            KEY_ID,
+            SECRET_KEY,
+            CREDENTIALS_FILE,
+            INSTANCE_ROLE);
 
     private BackupKeys() {}
 
@@ -120,11 +136,18 @@ public final class BackupKeys {
         String prefix = parts.group(2) == null || parts.group(2).isEmpty() ? "" : parts.group(2) + "/";
         try {
             URI server = new URI(endpoint.get()).parseServerAuthority();
-            return Optional.of(new StoreAddress.InBucket(server, region, parts.group(1), prefix, login(settings)));
+            return Optional.of(new StoreAddress.InBucket(
+                    server, region, parts.group(1), prefix, login(settings), role(settings, region)));
         } catch (URISyntaxException malformed) {
             settings.problem("backup.s3.endpoint = " + endpoint.get() + ": must be " + ENDPOINT.allowed());
             return Optional.empty();
         }
+    }
+
+    private static Optional<AwsRole> role(Settings settings, String region) {
+        return AwsRole.find(System.getenv(), region, settings.get(INSTANCE_ROLE))
+                .filter(it -> settings.get(KEY_ID).isEmpty()
+                        && settings.get(CREDENTIALS_FILE).isEmpty());
     }
 
     private static S3Login.Source login(Settings settings) {

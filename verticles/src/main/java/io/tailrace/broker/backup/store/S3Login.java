@@ -23,7 +23,8 @@ public record S3Login(String keyId, String secretKey, String sessionToken) {
         return of(
                 variables,
                 "no credentials for the bucket: set backup.s3.access.key.id and backup.s3.secret.access.key,"
-                        + " or backup.s3.credentials.file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+                        + " or backup.s3.credentials.file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY;"
+                        + " on EC2, set backup.s3.instance.role=true");
     }
 
     /** From the profile {@code default} of a file in the format of AWS's {@code credentials}. */

@@ -15,12 +15,14 @@ import io.vertx.core.http.RequestOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.SocketException;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,15 +51,19 @@ final class S3Store implements ObjectStore {
     private final long timeoutMs;
     private final Path spool;
     private final HttpClient client;
+    private final S3Login.Source login;
     private final Deadlines deadlines = new Deadlines();
 
-    S3Store(Vertx vertx, StoreAddress.InBucket address, long timeoutMs, Path spool) {
+    S3Store(Vertx vertx, StoreAddress.InBucket address, long timeoutMs, Path spool, InstantSource clock) {
         this.address = address;
         this.timeoutMs = timeoutMs;
         this.spool = spool;
         this.client = vertx.createHttpClient(
                 new HttpClientOptions().setKeepAliveTimeout(KEEP_ALIVE_S).setMaxChunkSize(CHUNK_BYTES),
                 new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
+        this.login = address.role()
+                .<S3Login.Source>map(role -> new RoleLogin(role, this::askForLogin, clock))
+                .orElse(address.login());
     }
 
     @Override
@@ -189,8 +195,7 @@ final class S3Store implements ObjectStore {
                 .setMethod(HttpMethod.valueOf(unsigned.method()))
                 .setAbsoluteURI(address.endpoint() + unsigned.path() + query)
                 .setConnectTimeout(timeoutMs);
-        S3Signature.sign(unsigned, address.login().get(), address.region(), Instant.now())
-                .forEach(options::putHeader);
+        S3Signature.sign(unsigned, login.get(), address.region(), Instant.now()).forEach(options::putHeader);
         Future<HttpClientRequest> connecting = client.request(options);
         boolean isDone = false;
         try {
@@ -224,6 +229,24 @@ final class S3Store implements ObjectStore {
         }
         await(Future.any(request.end(), response));
         return true;
+    }
+
+    private S3Response askForLogin(HttpMethod method, URI uri, Map<String, String> headers, String body)
+            throws IOException {
+        RequestOptions options = new RequestOptions()
+                .setMethod(method)
+                .setAbsoluteURI(uri.toString())
+                .setConnectTimeout(timeoutMs);
+        headers.forEach(options::putHeader);
+        Future<HttpClientRequest> connecting = client.request(options);
+        Future<S3Response> response =
+                connecting.compose(request -> request.send(body).compose(head -> whole(head, MAX_XML_BYTES)));
+        try {
+            return deadlines.await(response.toCompletionStage(), timeoutMs, uri.getHost());
+        } catch (IOException failed) {
+            connecting.onSuccess(request -> request.connection().close());
+            throw failed;
+        }
     }
 
     private static Future<S3Response> whole(HttpClientResponse head, int maxBytes) {

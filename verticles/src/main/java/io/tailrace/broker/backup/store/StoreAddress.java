@@ -4,6 +4,8 @@ package io.tailrace.broker.backup.store;
 import io.vertx.core.Vertx;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Optional;
 
 /** Where objects are kept. */
 public sealed interface StoreAddress {
@@ -27,13 +29,20 @@ public sealed interface StoreAddress {
     /**
      * @param endpoint scheme, host and port of the server
      * @param prefix of all names; empty, or ends with a slash
+     * @param role takes the place of the login
      */
-    record InBucket(URI endpoint, String region, String bucket, String prefix, S3Login.Source login)
+    record InBucket(
+            URI endpoint, String region, String bucket, String prefix, S3Login.Source login, Optional<AwsRole> role)
             implements StoreAddress {
+
+        /** Without a role. */
+        public InBucket(URI endpoint, String region, String bucket, String prefix, S3Login.Source login) {
+            this(endpoint, region, bucket, prefix, login, Optional.empty());
+        }
 
         @Override
         public ObjectStore open(Vertx vertx, long timeoutMs, Path spool) {
-            return new S3Store(vertx, this, timeoutMs, spool);
+            return new S3Store(vertx, this, timeoutMs, spool, InstantSource.system());
         }
 
         @Override

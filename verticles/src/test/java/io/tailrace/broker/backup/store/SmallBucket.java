@@ -26,6 +26,7 @@ final class SmallBucket {
     final AtomicInteger connections = new AtomicInteger();
     final URI endpoint;
     volatile boolean hangs;
+    volatile String login;
 
     SmallBucket(Vertx vertx) {
         HttpServer server = vertx.createHttpServer()
@@ -42,6 +43,7 @@ final class SmallBucket {
     private void answer(HttpServerRequest request, Buffer body) {
         String[] path = URLDecoder.decode(request.path(), UTF_8).split("/", 3);
         puts.addAndGet(request.method().equals(HttpMethod.PUT) ? 1 : 0);
+        login = request.getHeader("authorization") + " " + request.getHeader("x-amz-security-token");
         if (hangs) {
             return;
         }
