@@ -18,7 +18,7 @@ final class FolderKeeper {
 
     private final ObjectStore store;
     private final String secret;
-    private @Nullable BackupFolder known;
+    private volatile @Nullable BackupFolder known;
 
     FolderKeeper(ObjectStore store, String secret) {
         this.store = store;
@@ -47,7 +47,8 @@ final class FolderKeeper {
 
     /** Any folder of the store, to read from. */
     BackupFolder any(String name) throws IOException {
-        return RestorePoint.folder(store, secret, Optional.of(name));
+        BackupFolder own = known;
+        return own != null && own.name().equals(name) ? own : RestorePoint.folder(store, secret, Optional.of(name));
     }
 
     /** The folder that the controller names. */

@@ -52,12 +52,31 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
                     .partitions()
                     .add(partition.index());
         }
+        raiseEpochs(topic);
         int lastEpoch = nodes.demand(calls, FILL_TIMEOUT_MS).values().stream()
                 .mapToInt(response -> ((BackupCall.Filled) response).lastEpoch())
                 .max()
                 .orElse(0);
         var done = new MirrorChange.SwitchedTopic(topic.id(), 0, lastEpoch);
         ports.submit(new ControllerRequest.ChangeMirror(new MirrorChange.Switch(List.of(done))), deadlines);
+    }
+
+    /** Followers reject batches of a higher epoch than their partition's. */
+    private void raiseEpochs(TopicImage topic) throws IOException {
+        TopicSource source = TopicSource.of(topic).orElseThrow();
+        TopicImage old = folders.any(source.folder())
+                .read(source.point())
+                .image()
+                .topic(source.topicId())
+                .orElseThrow();
+        List<ControllerRequest.EpochFloor> floors = old.partitions().stream()
+                .filter(it ->
+                        it.leaderEpoch() > topic.partitions().get(it.index()).leaderEpoch())
+                .map(it -> new ControllerRequest.EpochFloor(topic.id(), it.index(), it.leaderEpoch()))
+                .toList();
+        if (!floors.isEmpty()) {
+            ports.submit(new ControllerRequest.RaiseEpochs(floors, -1), deadlines);
+        }
     }
 
     /** On a leader: appends what its logs lack. */
