@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExtentCopier {
 
-    /** An object ends with the read that passes this size, so it has 64 MiB at most unless a batch is large. */
-    static final int OBJECT_BYTES = 62 << 20;
+    /** An object ends with the read that passes this size, so it has 128 MiB at most unless a batch is large. */
+    static final int OBJECT_BYTES = 126 << 20;
 
     private static final int READ_BYTES = 1 << 20;
 
