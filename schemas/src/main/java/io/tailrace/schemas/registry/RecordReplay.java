@@ -98,6 +98,14 @@ public final class RecordReplay {
         return RecordKey.of(version).with(schema.content().addTo(value).put("deleted", version.deleted()));
     }
 
+    /** Raises the highest id of each context, and returns the record for that; empty if the state never had a schema. */
+    public static Optional<RegistryRecord> skippingIds(RegistryState state, int count) {
+        new TreeMap<>(state.highestIds())
+                .forEach((context, id) ->
+                        state.raiseHighestId(context, (int) Math.min((long) id + count, Integer.MAX_VALUE - count)));
+        return state.highestIds().isEmpty() ? Optional.empty() : Optional.of(highestIds(state));
+    }
+
     /** Returns the record that keeps the highest ids when compaction removes their schemas. */
     static RegistryRecord highestIds(RegistryState state) {
         ObjectNode value = RegistryJson.object();

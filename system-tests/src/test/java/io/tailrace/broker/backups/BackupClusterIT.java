@@ -47,6 +47,7 @@ final class BackupClusterIT {
             .mapToObj(it -> new TopicPartition("ledger", it))
             .toList();
     private static final TopicPartition INPUT = LEDGER.getFirst();
+    private static final TopicPartition LONELY = new TopicPartition("lonely", 0);
 
     @TempDir
     private Path dir;
@@ -68,7 +69,8 @@ final class BackupClusterIT {
             }
         }
 
-        List<String[]> nodes = nodes();
+        Backups again = new Backups(dir.resolve("again"));
+        List<String[]> nodes = nodes().stream().map(again::settings).toList();
         for (int node = 2; node <= 3; node++) { // node 1 is forgotten, and must not empty its partitions
             Stream<String> overrides =
                     IntStream.range(0, nodes.getFirst().length / 2).boxed().flatMap(pairsOf(nodes.get(node - 1)));
@@ -82,9 +84,42 @@ final class BackupClusterIT {
                             ClusterProcesses.describe(admin, "ledger").partitions())
                     .allMatch(it -> it.isr().size() == 3));
             assertThat(check(cluster.getFirst())).isEqualTo(commits.get(WRITERS.get(0)) + commits.get(WRITERS.get(1)));
+            loseTheOnlyReplica(cluster, admin, again);
         } finally {
             together(cluster.stream().<Runnable>map(it -> it::close).toList());
         }
+
+        assertThat(again.restore(dir.resolve("lagging"))).contains("lonely-0 had no leader", "Restored node 1");
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("lagging"));
+                Admin admin = node.admin()) {
+            assertThat(records(node, LONELY)).containsExactly("0:k=saved");
+            assertThat(records(node, INPUT).getLast()).endsWith("k=later");
+            assertThat(position(admin, "ahead").offset()).isEqualTo(1);
+        }
+    }
+
+    /** The restored cluster has had no transaction, so its points go on. A group has read more than the backup has. */
+    private static void loseTheOnlyReplica(List<BrokerFixture> cluster, Admin admin, Backups backups) throws Exception {
+        admin.createTopics(List.of(new NewTopic(LONELY.topic(), Map.of(0, List.of(1)))))
+                .all()
+                .get();
+        try (KafkaProducer<byte[], byte[]> producer = cluster.getFirst().producer()) {
+            producer.send(record(LONELY, "k", "saved")).get();
+            backups.awaitPoint();
+            cluster.removeLast().close();
+            producer.send(record(INPUT, "k", "later")).get();
+        }
+        admin.alterConsumerGroupOffsets("ahead", Map.of(LONELY, new OffsetAndMetadata(5)))
+                .all()
+                .get();
+        backups.awaitPoint();
+    }
+
+    private static OffsetAndMetadata position(Admin admin, String group) throws Exception {
+        return admin.listConsumerGroupOffsets(group)
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .get(LONELY);
     }
 
     /** Returns the points that were made while transactions ran. */
@@ -110,6 +145,8 @@ final class BackupClusterIT {
                         .contains("Restored copy");
                 cluster.remove(controller - 1).close();
                 awaitPoints(backups, RESTORES / 2 + 10);
+                assertThat(Backups.command(staying, "restore", "topic", "ledger", "--as", "without-a-node"))
+                        .contains("Restored without-a-node");
             } finally {
                 goesOn.set(false);
             }

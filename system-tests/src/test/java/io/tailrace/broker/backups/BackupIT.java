@@ -13,6 +13,10 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,6 +96,7 @@ final class BackupIT {
             node.topic("_schemas", 1, "cleanup.policy", "compact");
             write(node, old);
             administer(old);
+            assertThat(register(node, "int")).isEqualTo(1);
             try (KafkaProducer<byte[], byte[]> producer = node.producer("transactional.id", "pay")) {
                 producer.initTransactions();
                 producer.beginTransaction();
@@ -180,6 +185,27 @@ final class BackupIT {
                         .partitionsToOffsetAndMetadata()
                         .get())
                 .containsEntry(ORDERS, new OffsetAndMetadata(17, "note"));
+    }
+
+    @Test
+    void skipsTheSchemaIdsThatTheOldClusterMayHaveAssignedLater() {
+        assertThat(register(restored, "int")).isEqualTo(1);
+        assertThat(register(restored, "long")).isEqualTo(100_002);
+    }
+
+    private static int register(BrokerFixture node, String type) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(node.web() + "subjects/" + type + "/versions"))
+                .header("content-type", "application/vnd.schemaregistry.v1+json")
+                .POST(BodyPublishers.ofString(
+                        JsonObject.of("schema", '"' + type + '"').encode()))
+                .build();
+        try (HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            return new JsonObject(http.sendAsync(request, BodyHandlers.ofString())
+                            .join()
+                            .body())
+                    .getInteger("id");
+        }
     }
 
     @Test

@@ -124,7 +124,7 @@ final class BackupLoop {
             String obstacle = current.round(cut).orElse("");
             wroteMs = System.currentTimeMillis();
             Catalog catalog = current.catalog();
-            publish.accept(new BackupState(folder.name(), catalog.lastPointMs(), catalog.bytes(), obstacle));
+            publish.accept(BackupState.of(folder.name(), catalog, obstacle));
             sweepIfDue(folder, catalog);
             if (obstacle.isEmpty()) {
                 current.rewrite(cut);
@@ -197,12 +197,8 @@ final class BackupLoop {
             run = current;
             wroteMs = nowMs;
             nextSweepMs = nowMs;
-            Catalog found = current.catalog();
-            publish.accept(new BackupState(
-                    folder.name(),
-                    found.lastPointMs(),
-                    found.bytes(),
-                    state.get().problem()));
+            publish.accept(
+                    BackupState.of(folder.name(), current.catalog(), state.get().problem()));
         }
         return current;
     }

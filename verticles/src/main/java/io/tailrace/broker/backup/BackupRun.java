@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -45,7 +46,7 @@ final class BackupRun {
     private static final long REWRITE_BUDGET_MS = 1_000;
 
     /** Time for the object that is under way when the budget ends, on a slow link. A store that hangs fails much sooner. */
-    private static final long UPLOAD_TIMEOUT_MS = 600_000;
+    private static final long UPLOAD_TIMEOUT_MS = 1_200_000;
 
     private static final long FIRST_COPY_MS = 3_600_000;
 
@@ -97,7 +98,9 @@ final class BackupRun {
     Optional<String> round(ClusterCut cut) throws IOException {
         long timeMs = nextTimeMs();
         settings.clear();
-        copies.keySet().retainAll(cut.bounds().keySet());
+        copies.keySet()
+                .removeIf(key ->
+                        !cut.bounds().containsKey(key) && !cut.leaderless().contains(key));
         rewrites.keySet().retainAll(cut.bounds().keySet());
         List<Wanted> missing = new ArrayList<>();
         cut.bounds().forEach((key, bounds) -> missing(key, bounds, cut, timeMs).ifPresent(missing::add));
@@ -112,14 +115,30 @@ final class BackupRun {
         if (!failures.isEmpty() && results.isEmpty()) {
             throw new IOException(failures.getFirst());
         }
+        if (catalog().lastPointMs() == 0) { // a first point has everything
+            cut.leaderless().forEach(key -> obstacles.add(key.topicPartition() + " has no leader"));
+        }
         long settledMs =
                 rewrites.values().stream().mapToLong(Rewrite::begunMs).min().orElse(timeMs);
         long lastPointMs = obstacles.isEmpty() ? timeMs : catalog().lastPointMs();
-        points.write(new Catalog(cut.image(), copies, lastPointMs, settledMs), timeMs);
+        points.write(
+                new Catalog(cut.image(), copies, lastPointMs, settledMs, lagging(cut, obstacles.isEmpty())), timeMs);
         if (!obstacles.isEmpty() && !failures.isEmpty()) {
             throw new IOException(failures.getFirst());
         }
         return obstacles.stream().findFirst();
+    }
+
+    /** A partition lags until a complete point has it with a leader again. */
+    private Map<PartitionKey, Long> lagging(ClusterCut cut, boolean isComplete) {
+        return isComplete
+                ? cut.leaderless().stream().collect(Collectors.toMap(key -> key, this::lastCurrentMs))
+                : catalog().lagging();
+    }
+
+    /** The time of the last point that had all records of a partition. */
+    private long lastCurrentMs(PartitionKey key) {
+        return catalog().lagging().getOrDefault(key, catalog().lastPointMs());
     }
 
     private Optional<Wanted> missing(PartitionKey key, ClusterCut.Bounds bounds, ClusterCut cut, long timeMs) {
@@ -157,7 +176,7 @@ final class BackupRun {
         PartitionKey key = range.partition();
         PartitionCopy copy = requireNonNull(copies.get(key));
         if (reached.error() == Errors.OFFSET_OUT_OF_RANGE
-                || (reached.compactedAt() >= 0 && mayLackTombstones(copy, settings(key, cut)))) {
+                || (reached.compactedAt() >= 0 && mayLackTombstones(key, copy, settings(key, cut)))) {
             restart(key, copy.start(), nextTimeMs());
             return Optional.of(key.topicPartition() + " has changed before the end of its copy, and is copied again");
         }
@@ -182,9 +201,9 @@ final class BackupRun {
     }
 
     /** Whether compaction had the time to remove tombstones and markers that apply to what the store has. */
-    private boolean mayLackTombstones(PartitionCopy copy, LogConfig config) {
+    private boolean mayLackTombstones(PartitionKey key, PartitionCopy copy, LogConfig config) {
         long keptMs = config.compaction().deleteRetentionMs();
-        long lastPointMs = catalog().lastPointMs();
+        long lastPointMs = lastCurrentMs(key);
         long nowMs = around.clock().getAsLong();
         return !copy.extents().isEmpty()
                 && (copy.begunMs() <= lastPointMs
@@ -198,6 +217,7 @@ final class BackupRun {
         List<Wanted> ranges = new ArrayList<>();
         copies.forEach((key, copy) -> Optional.ofNullable(rewrites.get(key))
                 .or(() -> Rewrite.due(copy, settings(key, cut).compaction().compacts(), around.slackBytes(), timeMs))
+                .filter(it -> !cut.leaderless().contains(key))
                 .ifPresent(it -> {
                     rewrites.put(key, it);
                     int epoch = requireNonNull(cut.bounds().get(key)).leaderEpoch();

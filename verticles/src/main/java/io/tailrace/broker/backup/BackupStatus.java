@@ -51,7 +51,7 @@ public final class BackupStatus {
             rows.put(BackupProtocol.POINT_MS, Long.toString(known.lastPointMs()));
             rows.put(BackupProtocol.AGE_MS, Long.toString(ageMs));
         }
-        if (known.lastPointMs() == 0 || (ageMs - GRACE_MS) / 2 > rules.intervalMs()) {
+        if (known.lastPointMs() == 0 || (nowMs - known.lastWholeMs() - GRACE_MS) / 2 > rules.intervalMs()) {
             rows.put(BackupProtocol.PROBLEM, known.problem().isEmpty() ? silence(image) : known.problem());
         }
         for (TopicImage topic : image.topics().values()) {

@@ -82,7 +82,8 @@ public final class BackupVerticle extends VerticleBase {
 
     /** Begins the restore of a topic, and returns the report. From any thread, after the start. */
     public Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
-        return alone(choosing, () -> new TopicRestore(ports, folders(), deadlines).begin(topic, arguments, dryRun));
+        return alone(choosing, () -> new TopicRestore(ports, folders(), this::ask, deadlines)
+                .begin(topic, arguments, dryRun));
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -36,6 +37,9 @@ import org.apache.kafka.common.internals.Topic;
  * </ol>
  *
  * <p>{@code __transaction_state} is left out: a restore aborts what is open, and producers get new ids.
+ *
+ * <p>Partitions without a leader are left out too, unless the cluster has transactions or share groups. Nothing tells which transactions have
+ * written to such a partition since its last copy, and a restore cannot move the positions of share groups back.
  */
 final class ClusterCutter {
 
@@ -66,7 +70,8 @@ final class ClusterCutter {
         Map<PartitionKey, PartitionImage> coordinators = led(first, TRANSACTIONS);
         Map<PartitionKey, PartitionImage> positions = led(first, POSITIONS);
         Map<PartitionKey, PartitionImage> schemas = led(first, SCHEMAS);
-        Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate()), LOG_START);
+        Set<PartitionKey> leaderless = new HashSet<>();
+        Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate(), leaderless), LOG_START);
         nodes.demand(toLeaders(coordinators, new BackupCall.AwaitCoordinators(first.version())), TIMEOUT_MS);
 
         long hold = random.nextLong();
@@ -78,7 +83,7 @@ final class ClusterCutter {
             nodes.demand(toLeaders(coordinators, new BackupCall.HoldMarkers(hold)), TIMEOUT_MS);
             ends = offsets(first, positions, HIGH_WATERMARK);
             image = images.get();
-            records = led(image, RECORDS);
+            records = led(image, RECORDS, leaderless);
             ends.putAll(offsets(image, records, HIGH_WATERMARK));
             ends.putAll(offsets(image, schemas, HIGH_WATERMARK));
         } catch (IOException | RuntimeException failed) {
@@ -101,23 +106,40 @@ final class ClusterCutter {
                 key,
                 new ClusterCut.Bounds(
                         it.leader(), it.leaderEpoch(), starts.getOrDefault(key, 0L), requireNonNull(ends.get(key)))));
-        return new ClusterCut(image, bounds);
+        leaderless.removeIf(key -> image.topic(key.topicId()).isEmpty());
+        return new ClusterCut(image, bounds, leaderless);
     }
 
     private static Map<PartitionKey, PartitionImage> led(ClusterImage image, Predicate<String> topics)
             throws IOException {
+        return led(image, topics, new HashSet<>());
+    }
+
+    /** @param leaderless takes the partitions that are left out; those in it stay left out */
+    private static Map<PartitionKey, PartitionImage> led(
+            ClusterImage image, Predicate<String> topics, Set<PartitionKey> leaderless) throws IOException {
         Map<PartitionKey, PartitionImage> found = new LinkedHashMap<>();
         for (TopicImage topic : image.topics().values()) {
             if (topics.test(topic.name())) {
                 for (PartitionImage partition : topic.partitions()) {
-                    if (partition.leader() == PartitionImage.NO_LEADER) {
-                        throw new IOException(topic.name() + "-" + partition.index() + " has no leader");
+                    PartitionKey key = PartitionKey.of(topic, partition.index());
+                    if (partition.leader() != PartitionImage.NO_LEADER && !leaderless.contains(key)) {
+                        found.put(key, partition);
+                    } else if (mayBeLeftOut(key, image)) {
+                        leaderless.add(key);
+                    } else {
+                        throw new IOException(key.topicPartition() + " has no leader");
                     }
-                    found.put(PartitionKey.of(topic, partition.index()), partition);
                 }
             }
         }
         return found;
+    }
+
+    private static boolean mayBeLeftOut(PartitionKey key, ClusterImage image) {
+        return RECORDS.test(key.topic())
+                && image.topic(Topic.TRANSACTION_STATE_TOPIC_NAME).isEmpty()
+                && image.topic(Topic.SHARE_GROUP_STATE_TOPIC_NAME).isEmpty();
     }
 
     private static Map<Integer, BackupCall> toLeaders(Map<PartitionKey, PartitionImage> partitions, BackupCall call) {

@@ -4,6 +4,7 @@ package io.tailrace.broker.backup;
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.format.SavedPositions;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -34,7 +35,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /** Begins the restore of one topic: finds its point, creates it, and commits the positions of its groups. {@link TopicFilling} does the rest. Blocks. */
-record TopicRestore(BackupPorts ports, FolderKeeper folders, Deadlines deadlines) {
+record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, Deadlines deadlines) {
 
     private static final long TIMEOUT_MS = 10_000;
     private static final short FIND_VERSION = 3;
@@ -58,10 +59,7 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
         Map<String, Map<Integer, OffsetCommitValue>> groups =
                 name.equals(topic) ? SavedPositions.read(point, old) : Map.of();
         ControllerRequest.NewTopic wanted = newTopic(name, old, arguments, live);
-        // An older controller could not read the next request.
-        var knownToAll = new ControllerRequest.FeatureUpdate(
-                MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
-        submit(new ControllerRequest.UpdateFeatures(List.of(knownToAll), true));
+        requireRestoringReleases(live);
         submit(new ControllerRequest.CreateTopics(List.of(wanted), true));
         long bytes = point.catalog().copies().values().stream()
                 .filter(copy -> copy.topicId().equals(old.id()))
@@ -75,6 +73,10 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
                         old.partitions().size(),
                         bytes,
                         groups.size());
+        if (point.catalog().lagging().keySet().stream()
+                .anyMatch(it -> it.topicId().equals(old.id()))) {
+            report += " Partitions that had no leader then may lack their newest records.";
+        }
         if (dryRun) {
             return report;
         }
@@ -85,6 +87,21 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
         String source = new TopicSource(point.folder().name(), point.name(), old.id()).text();
         submit(new ControllerRequest.ChangeMirror(new MirrorChange.Create(wanted, source)));
         return report + commit(name, groups);
+    }
+
+    /** An older controller could not read the requests of a restore, and an older leader would accept producers. */
+    private void requireRestoringReleases(ClusterImage live) throws IOException {
+        Map<Integer, BackupCall> running = new TreeMap<>();
+        live.brokers().values().stream()
+                .filter(node -> !node.fenced())
+                .forEach(node -> running.put(node.id(), new BackupCall.FindOffsets(0, List.of())));
+        if (running.size() < live.brokers().size()) {
+            nodes.demand(running, TIMEOUT_MS); // a node that is down gets no replica, and its release may be unknown
+        } else {
+            var knownToAll = new ControllerRequest.FeatureUpdate(
+                    MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
+            submit(new ControllerRequest.UpdateFeatures(List.of(knownToAll), true));
+        }
     }
 
     /** Clients may have created a deleted topic again. Without a time, the deleted one is meant. */

@@ -77,7 +77,7 @@ record BackupListing(PrintWriter out) {
     static String contents(Catalog catalog) {
         ClusterImage image = catalog.image();
         AccessImage access = image.access();
-        return "%d topics, %s, %d users, %d rules, %d quotas"
+        return "%d topics, %s, %d users, %d rules, %d quotas%s"
                 .formatted(
                         image.topics().keySet().stream()
                                 .filter(name -> !Topic.isInternal(name))
@@ -85,7 +85,8 @@ record BackupListing(PrintWriter out) {
                         size(catalog.bytes()),
                         access.credentials().size() - access.tokens().size(),
                         access.acls().size(),
-                        access.quotas().size());
+                        access.quotas().size(),
+                        catalog.lagging().isEmpty() ? "" : "; " + catalog.lag());
     }
 
     static String size(long bytes) {

@@ -150,8 +150,8 @@ public final class RestoreCommand implements Callable<Integer> {
                 self, totals.partitions(), BackupListing.size(totals.bytes()), totals.abortedTransactions());
         if (all.size() > 1) {
             out.printf(
-                    "Before any node starts, run this on each of the other nodes:%n  tailrace restore --backup %s --at %s --nodes %s%n",
-                    point.folder().name(), point.time(), text(all));
+                    "Before any node starts, run this on each of the other nodes:%n  tailrace restore%s --backup %s --at %s --nodes %s%n",
+                    from == null ? "" : " --from " + from, point.folder().name(), point.time(), text(all));
         } else {
             out.println("Start it with: tailrace start");
         }

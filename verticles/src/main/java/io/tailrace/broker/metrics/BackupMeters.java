@@ -15,11 +15,11 @@ public final class BackupMeters {
     public static void register(MeterRegistry registry, Supplier<Optional<BackupState>> state) {
         long startedMs = System.currentTimeMillis();
         Gauge.builder("tailrace.backup.age.seconds", () -> state.get()
-                        .map(it -> it.lastPointMs() > 0 ? it.lastPointMs() : startedMs)
+                        .map(it -> it.lastWholeMs() > 0 ? it.lastWholeMs() : startedMs)
                         .map(sinceMs -> Math.max(0, System.currentTimeMillis() - sinceMs) / 1e3)
                         .orElse(Double.NaN))
                 .description(
-                        "Age of the newest point that can be restored; without one, the time since the node started")
+                        "Age of the newest point that has all records; without one, the time since the node started")
                 .register(registry);
         Gauge.builder(
                         "tailrace.backup.bytes",

@@ -13,6 +13,10 @@ import io.tailrace.broker.backup.format.RestoredBatches;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.backup.store.StoreKey;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.log.LogConfig;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,8 +25,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a run does about a store that is not as it should be, and about its own growth. */
 final class BackupRunTest {
@@ -74,6 +82,45 @@ final class BackupRunTest {
         assertThat(run.catalog().bytes()).isEqualTo(bytes);
         assertThat(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS))
                 .isEmpty();
+    }
+
+    @Test
+    void makesPointsWithoutALeaderButNotTheFirstAndSaysSinceWhen() throws IOException {
+        BackupRun run = run(folder);
+        logs.setLeader("a", false);
+        assertThat(run.round(logs.cut())).contains("a-0 has no leader");
+        logs.setLeader("a", true);
+        assertThat(run.round(logs.cut())).isEmpty();
+        long wholeMs = run.catalog().lastPointMs();
+
+        logs.setLeader("a", false);
+        assertThat(run.round(logs.cut())).isEmpty();
+        BackupRun successor = run(folder);
+        assertThat(successor.round(logs.cut())).isEmpty();
+
+        BackupState state = BackupState.of("", successor.catalog(), "");
+        assertThat(state.lastWholeMs()).isEqualTo(wholeMs).isLessThan(state.lastPointMs());
+        assertThat(state.problem()).contains("a-0 had no leader");
+        logs.setLeader("a", true);
+        assertThat(successor.round(logs.cut())).isEmpty();
+        assertThat(successor.catalog().lag()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME})
+    void findsNoCutWithoutALeaderInAClusterWith(String internalTopic) {
+        PartitionImage led = PartitionImage.created(0, List.of(1));
+        List<Integer> none = List.of();
+        PartitionImage lost =
+                new PartitionImage(0, List.of(2), List.of(2), none, none, none, none, PartitionImage.NO_LEADER, 0, 0);
+        ClusterImage image = ImageBuilder.apply(
+                logs.cut().image(),
+                List.of(
+                        new MetadataRecord.TopicCreated(internalTopic, new Uuid(7, 1), List.of(led), Map.of()),
+                        new MetadataRecord.TopicCreated("lost", new Uuid(7, 2), List.of(lost), Map.of())));
+
+        assertThatThrownBy(new ClusterCutter(() -> image, (calls, timeoutMs) -> Map.of(), random)::cut)
+                .hasMessage("lost-0 has no leader");
     }
 
     @Test

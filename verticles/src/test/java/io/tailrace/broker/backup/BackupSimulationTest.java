@@ -15,24 +15,28 @@ import io.tailrace.log.LogConfig;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
  * The real runs, copiers and sweeps on a model of logs and a store with faults, from one seed. Controllers change and overlap, and hours pass.
- * {@code -Dtailrace.sim.seeds=100000} runs more seeds, {@code -Dtailrace.sim.seed=N} repeats one.
+ * {@code -Dtailrace.sim.seeds=100000} runs more seeds. {@code -Dtailrace.sim.seed=N} repeats one, or names the first of them.
  */
 final class BackupSimulationTest {
 
-    private static final int SEEDS = Integer.getInteger("tailrace.sim.seeds", 100);
+    private static final int SEEDS =
+            Integer.getInteger("tailrace.sim.seeds", System.getProperty("tailrace.sim.seed") == null ? 100 : 1);
     private static final int STEPS = 60;
     private static final long MINUTE_MS = 60_000;
     private static final StoreKey KEY = new StoreKey(new byte[32]);
@@ -42,7 +46,7 @@ final class BackupSimulationTest {
     void everyPointThatIsKeptIsRestoredExactlyAndNoObjectIsLeftOver() {
         long first = Long.getLong("tailrace.sim.seed", 0);
         long points = 0;
-        for (long seed = first; seed < first + (System.getProperty("tailrace.sim.seed") == null ? SEEDS : 1); seed++) {
+        for (long seed = first; seed < first + SEEDS; seed++) {
             try {
                 points += new History(seed).play();
             } catch (IOException | AssertionError | RuntimeException failed) {
@@ -60,8 +64,11 @@ final class BackupSimulationTest {
         private final FaultyStore store;
         private final BackupFolder folder;
         private final BackupRun.Surroundings around;
-        private final Map<String, Map<PartitionKey, ModelLogs.Expected>> expected = new HashMap<>();
+        private final NavigableMap<String, Map<PartitionKey, ModelLogs.Expected>> expected = new TreeMap<>();
         private final List<Long> promised = new ArrayList<>();
+
+        /** The objects that the restore of a point has read. While they stay as they are, another restore has the same result. */
+        private final Map<PointName, Map<String, byte[]>> checked = new HashMap<>();
 
         private long nowMs = 1_800_000_000_000L;
         private Map<PartitionKey, ModelLogs.Expected> atCut = Map.of();
@@ -80,6 +87,9 @@ final class BackupSimulationTest {
             around = new BackupRun.Surroundings(
                     this::ask, own -> own.isEmpty() ? LogConfig.DEFAULT : COMPACTED, () -> nowMs, 500);
             store.failAt(seed % 3 * 0.08);
+            if (seed % 5 < 2) {
+                logs.loseLeaders();
+            }
         }
 
         private Map<Integer, BackupCall> ask(Map<Integer, ? extends BackupCall> calls, long timeoutMs) {
@@ -172,7 +182,11 @@ final class BackupSimulationTest {
                             .isTrue();
                 }
                 for (PointName point : kept) {
-                    check(point);
+                    if (!checked.containsKey(point) || !store.has(checked.get(point))) {
+                        store.read.clear();
+                        check(point);
+                        checked.put(point, Map.copyOf(store.read));
+                    }
                 }
             } catch (IOException failed) {
                 throw new AssertionError(failed);
@@ -188,6 +202,12 @@ final class BackupSimulationTest {
                         catalog.copies().getOrDefault(log.getKey(), PartitionCopy.empty(log.getKey(), 0, 0));
                 List<ModelLogs.Entry> found = new ArrayList<>();
                 RestoredBatches.read(folder, copy, batches -> found.addAll(ModelLogs.entries(batches)));
+                assertThat(catalog.lagging().containsKey(log.getKey()))
+                        .isEqualTo(!log.getValue().hasLeader());
+                if (!log.getValue().hasLeader()) {
+                    checkLagging(log.getKey(), copy, found, catalog.lagging().get(log.getKey()));
+                    continue;
+                }
                 assertThat(copy.start()).isEqualTo(log.getValue().start());
                 if (log.getValue().isCompacted()) {
                     assertThat(newest(found)).isEqualTo(newest(log.getValue().entries()));
@@ -196,6 +216,23 @@ final class BackupSimulationTest {
                 }
             }
             restored++;
+        }
+
+        /** The named point had the partition with a leader, or not yet. A copy that has not begun anew has lost nothing since. */
+        private void checkLagging(PartitionKey key, PartitionCopy copy, List<ModelLogs.Entry> found, long sinceMs) {
+            Map<Integer, ModelLogs.Entry> newest = newest(found);
+            Predicate<ModelLogs.Expected> isKept = then -> then.entries().stream()
+                    .allMatch(it -> it.offset() < copy.start()
+                            || found.contains(it)
+                            || (then.isCompacted()
+                                    && newest.containsKey(it.key())
+                                    && newest.get(it.key()).offset() > it.offset()));
+            String time = HexFormat.of().toHexDigits(sinceMs, 12);
+            assertThat(expected.subMap(time, time + ".").entrySet())
+                    .filteredOn(it -> it.getKey().endsWith(".point"))
+                    .map(it -> it.getValue().get(key))
+                    .anyMatch(then ->
+                            then == null || (then.hasLeader() && (copy.begunMs() > sinceMs || isKept.test(then))));
         }
 
         private static Map<Integer, ModelLogs.Entry> newest(List<ModelLogs.Entry> entries) {

@@ -10,8 +10,10 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
@@ -22,6 +24,9 @@ import java.util.function.Consumer;
 final class FaultyStore implements ObjectStore {
 
     final NavigableMap<String, byte[]> objects = new TreeMap<>();
+
+    /** The objects that were read since this was last cleared. */
+    final Map<String, byte[]> read = new HashMap<>();
 
     private final Random random;
     private final Consumer<String> onCreate;
@@ -66,6 +71,11 @@ final class FaultyStore implements ObjectStore {
         throw new IOException("there is no response");
     }
 
+    /** Whether these objects are still there, unchanged. */
+    boolean has(Map<String, byte[]> some) {
+        return some.entrySet().stream().allMatch(it -> Arrays.equals(objects.get(it.getKey()), it.getValue()));
+    }
+
     private void mayFail() throws IOException {
         if (random.nextDouble() < faultRate / 4) {
             throw new IOException("there is no response");
@@ -100,6 +110,7 @@ final class FaultyStore implements ObjectStore {
         if (all == null) {
             throw new NoSuchFileException(name);
         }
+        read.put(name, all);
         return Arrays.copyOfRange(
                 all, (int) Math.min(position, all.length), (int) Math.min(position + length, all.length));
     }

@@ -31,13 +31,14 @@ final class ModelLogs implements LeaderLogs {
     record Entry(long offset, int epoch, int key, int value) {}
 
     /** What a restore must return. */
-    record Expected(boolean isCompacted, long start, List<Entry> entries) {}
+    record Expected(boolean hasLeader, boolean isCompacted, long start, List<Entry> entries) {}
 
     private static final class Log {
         final List<Entry> history = new ArrayList<>();
         final Set<Long> compacted = new HashSet<>();
         long start;
         int epoch;
+        boolean hasLeader = true;
 
         Stream<Entry> from(long offset) {
             return history.stream().filter(it -> it.offset() >= offset && !compacted.contains(it.offset()));
@@ -51,6 +52,7 @@ final class ModelLogs implements LeaderLogs {
     private ClusterImage image =
             ImageBuilder.apply(ClusterImage.empty(""), List.of(new MetadataRecord.ClusterFormed("model")));
     private boolean changesWhileRead = true;
+    private boolean losesLeaders;
     private int nextValue;
 
     ModelLogs(Random random) {
@@ -59,6 +61,18 @@ final class ModelLogs implements LeaderLogs {
 
     void settle() {
         changesWhileRead = false;
+        logs.values().forEach(log -> log.hasLeader = true);
+    }
+
+    /** From now on, partitions also lose their leaders for a while. */
+    void loseLeaders() {
+        losesLeaders = true;
+    }
+
+    void setLeader(String topic, boolean exists) {
+        Log log = logs.get(PartitionKey.of(image.topics().get(topic), 0));
+        log.hasLeader = exists;
+        log.epoch++;
     }
 
     void change() {
@@ -71,7 +85,9 @@ final class ModelLogs implements LeaderLogs {
         Log log = logs.get(PartitionKey.of(topic, 0));
         int end = log.history.size();
         int kind = random.nextInt(100);
-        if (kind < 80) {
+        if (kind != 99 && (!log.hasLeader || (losesLeaders && kind < 3))) {
+            setLeader(name, !log.hasLeader && kind < 25);
+        } else if (kind < 80) {
             IntStream.rangeClosed(0, random.nextInt(3))
                     .forEach(
                             i -> log.history.add(new Entry(end + (long) i, log.epoch, random.nextInt(4), nextValue++)));
@@ -113,7 +129,10 @@ final class ModelLogs implements LeaderLogs {
         Map<PartitionKey, ClusterCut.Bounds> bounds = new LinkedHashMap<>();
         logs.forEach((key, log) ->
                 bounds.put(key, new ClusterCut.Bounds(log.epoch % 2, log.epoch, log.start, log.history.size())));
-        return new ClusterCut(image, bounds);
+        Set<PartitionKey> leaderless = new HashSet<>(logs.keySet());
+        leaderless.removeIf(key -> logs.get(key).hasLeader);
+        bounds.keySet().removeAll(leaderless);
+        return new ClusterCut(image, bounds, leaderless);
     }
 
     Map<PartitionKey, Expected> expected() {
@@ -121,7 +140,10 @@ final class ModelLogs implements LeaderLogs {
         logs.forEach((key, log) -> all.put(
                 key,
                 new Expected(
-                        key.topic().equals("c"), log.start, log.from(log.start).toList())));
+                        log.hasLeader,
+                        key.topic().equals("c"),
+                        log.start,
+                        log.from(log.start).toList())));
         return all;
     }
 

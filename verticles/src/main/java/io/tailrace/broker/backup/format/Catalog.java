@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,8 +29,14 @@ import java.util.zip.InflaterInputStream;
  * @param copies a partition without one never had a record
  * @param lastPointMs the time of the newest complete point, this one included; 0 if there is none
  * @param settledMs of the objects before this time, later catalogs of the same run list only those that this one lists
+ * @param lagging partitions that had no leader, each with the time of the last point that had all of its records
  */
-public record Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copies, long lastPointMs, long settledMs) {
+public record Catalog(
+        ClusterImage image,
+        Map<PartitionKey, PartitionCopy> copies,
+        long lastPointMs,
+        long settledMs,
+        Map<PartitionKey, Long> lagging) {
 
     /** Before the first backup. */
     public static final Catalog EMPTY = new Catalog(ClusterImage.empty(""), Map.of(), 0, 0);
@@ -38,10 +45,39 @@ public record Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copie
 
     /** @param image a metadata snapshot; empty if it is that of the base */
     private record Stored(
-            int format, ByteBuffer image, List<PartitionCopy> changed, long lastPointMs, long settledMs) {}
+            int format,
+            ByteBuffer image,
+            List<PartitionCopy> changed,
+            long lastPointMs,
+            long settledMs,
+            Map<PartitionKey, Long> lagging) {}
 
     public Catalog {
         copies = Map.copyOf(copies);
+        lagging = Map.copyOf(lagging);
+    }
+
+    /** Without lagging partitions. */
+    public Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copies, long lastPointMs, long settledMs) {
+        this(image, copies, lastPointMs, settledMs, Map.of());
+    }
+
+    /** The oldest time of the lagging partitions; 0 if there are none. */
+    public long laggingSinceMs() {
+        return lagging.values().stream().min(Long::compare).orElse(0L);
+    }
+
+    /** The lagging partitions in words for an operator; empty if there are none. */
+    public String lag() {
+        return lagging.entrySet().stream()
+                .min(Map.Entry.<PartitionKey, Long>comparingByValue()
+                        .thenComparing(it -> it.getKey().topicPartition().toString()))
+                .map(it -> "%s%s had no leader, so records after %s may be missing there"
+                        .formatted(
+                                it.getKey().topicPartition(),
+                                lagging.size() > 1 ? " and " + (lagging.size() - 1) + " more partitions" : "",
+                                Instant.ofEpochMilli(it.getValue())))
+                .orElse("");
     }
 
     /** The size of all records. */
@@ -70,7 +106,9 @@ public record Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copie
         byte[] snapshot = image.version() == base.image.version() ? new byte[0] : ImageSnapshot.encode(image);
         Buffer plain = Buffer.buffer();
         RecordWire.write(
-                Stored.class, new Stored(FORMAT, ByteBuffer.wrap(snapshot), changed, lastPointMs, settledMs), plain);
+                Stored.class,
+                new Stored(FORMAT, ByteBuffer.wrap(snapshot), changed, lastPointMs, settledMs, lagging),
+                plain);
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(packed)) {
             out.write(plain.getBytes());
@@ -95,7 +133,7 @@ public record Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copie
                     PartitionKey.of(later.topic(change.topicId()).orElseThrow(), change.partition());
             all.put(partition, change.appliedTo(copies.get(partition)));
         }
-        return new Catalog(later, all, stored.lastPointMs(), stored.settledMs());
+        return new Catalog(later, all, stored.lastPointMs(), stored.settledMs(), stored.lagging());
     }
 
     private static ClusterImage decode(ByteBuffer snapshot) throws IOException {

@@ -18,7 +18,12 @@ public record ObjectId(long timeMs, long random) {
 
     /** The name within its folder. */
     public String leaf() {
-        return "%012x-%016x".formatted(timeMs, random);
+        return digits(timeMs) + "-" + HexFormat.of().toHexDigits(random);
+    }
+
+    /** A time as names have it. */
+    static String digits(long timeMs) {
+        return HexFormat.of().toHexDigits(timeMs, 12);
     }
 
     /** Empty for any other name, such as that of an unfinished upload. */

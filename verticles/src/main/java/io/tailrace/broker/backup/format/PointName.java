@@ -37,8 +37,8 @@ public record PointName(ObjectId id, long baseMs, boolean isComplete, boolean fo
 
     /** The name within its folder. */
     public String leaf() {
-        return "%s-%012x%s.%s"
-                .formatted(id.leaf(), baseMs, followsDeletion ? ".deletion" : "", isComplete ? "point" : "progress");
+        return id.leaf() + "-" + ObjectId.digits(baseMs) + (followsDeletion ? ".deletion" : "")
+                + (isComplete ? ".point" : ".progress");
     }
 
     /** Empty for any other name. */

@@ -9,11 +9,14 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * The batches of a partition as a restore writes them: those of its copy, checked, and then an abort marker for each transaction that is still
@@ -58,10 +61,16 @@ public final class RestoredBatches {
      * @return the number of transactions that were aborted
      */
     public static int read(BackupFolder folder, PartitionCopy copy, BatchSink sink) throws IOException {
-        return new RestoredBatches(folder, copy, sink).read();
+        return read(folder, copy, List.of(), sink);
     }
 
-    private int read() throws IOException {
+    /** As the other {@code read}, with more records at the end. */
+    public static int read(BackupFolder folder, PartitionCopy copy, List<SimpleRecord> additions, BatchSink sink)
+            throws IOException {
+        return new RestoredBatches(folder, copy, sink).read(additions);
+    }
+
+    private int read(List<SimpleRecord> additions) throws IOException {
         long covered = copy.start();
         for (Extent extent : copy.extents()) {
             if (extent.from() > covered) {
@@ -80,6 +89,10 @@ public final class RestoredBatches {
         nextOffset = copy.end();
         open.forEach(this::abort);
         flush();
+        for (SimpleRecord record : additions) {
+            sink.accept(MemoryRecords.withRecords(nextOffset++, Compression.NONE, leaderEpoch, record)
+                    .buffer());
+        }
         return open.size();
     }
 

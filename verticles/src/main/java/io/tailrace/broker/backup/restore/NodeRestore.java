@@ -96,7 +96,7 @@ public final class NodeRestore {
             try (LogWriter writer = new LogWriter(directories, number)) {
                 restore.drain((partition, copy) -> {
                     Map<String, String> own = cluster.configs(ConfigTarget.topic(partition.topic()));
-                    return writer.write(point.folder(), partition, copy, TopicConfigs.logConfig(to.layers(), own));
+                    return writer.write(point, partition, copy, TopicConfigs.logConfig(to.layers(), own));
                 });
             }
         });
