@@ -118,6 +118,9 @@ final class BackupRun {
         if (catalog().lastPointMs() == 0) { // a first point has everything
             cut.leaderless().forEach(key -> obstacles.add(key.topicPartition() + " has no leader"));
         }
+        if (obstacles.isEmpty()) {
+            takeInRewrites();
+        }
         long settledMs =
                 rewrites.values().stream().mapToLong(Rewrite::begunMs).min().orElse(timeMs);
         long lastPointMs = obstacles.isEmpty() ? timeMs : catalog().lastPointMs();
@@ -127,6 +130,16 @@ final class BackupRun {
             throw new IOException(failures.getFirst());
         }
         return obstacles.stream().findFirst();
+    }
+
+    /** Only in a complete round: a rewrite lacks the records that compaction has replaced by newer ones, and a lagging copy would never get those. */
+    private void takeInRewrites() {
+        rewrites.forEach((key, rewrite) -> {
+            if (rewrite.isDone()) {
+                copies.computeIfPresent(key, (same, copy) -> rewrite.finished(copy));
+            }
+        });
+        rewrites.values().removeIf(Rewrite::isDone);
     }
 
     /** A partition lags until a complete point has it with a leader again. */
@@ -231,9 +244,7 @@ final class BackupRun {
             Rewrite rewrite = requireNonNull(rewrites.remove(key)).continued(reached);
             if (rewrite.isSpoiledBy(reached)) {
                 copies.computeIfPresent(key, (same, copy) -> rewrite.abandoned(copy));
-            } else if (rewrite.next() == rewrite.to()) {
-                copies.computeIfPresent(key, (same, copy) -> rewrite.finished(copy));
-            } else if (reached.error() == Errors.NONE && rewrite.next() < rewrite.to()) {
+            } else if (rewrite.isDone() || (reached.error() == Errors.NONE && rewrite.next() < rewrite.to())) {
                 rewrites.put(key, rewrite);
             }
         });

@@ -50,6 +50,10 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
         return uploaded.isEmpty() ? from : uploaded.getLast().to();
     }
 
+    boolean isDone() {
+        return !uploaded.isEmpty() && next() == to;
+    }
+
     /**
      * Whether the result must be discarded. A part of a log that was compacted meanwhile may lack the tombstones and markers for the records in
      * the extents before it.

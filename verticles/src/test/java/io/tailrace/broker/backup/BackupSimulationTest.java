@@ -56,6 +56,11 @@ final class BackupSimulationTest {
         assertThat(points).isPositive();
     }
 
+    @Test
+    void aCompactedPartitionThatLosesItsLeaderAfterARewriteKeepsAllKeys() throws IOException {
+        assertThat(new History(651).play()).isPositive();
+    }
+
     private static final class History {
 
         private final Random random;
