@@ -38,7 +38,7 @@ import org.apache.kafka.common.internals.Topic;
  *
  * <p>{@code __transaction_state} is left out: a restore aborts what is open, and producers get new ids.
  *
- * <p>Partitions without a leader are left out too, unless the cluster has transactions or share groups. Nothing tells which transactions have
+ * <p>Partitions without a leader are left out too, unless the cluster has transactions or share groups. The backup cannot know which transactions have
  * written to such a partition since its last copy, and a restore cannot move the positions of share groups back.
  */
 final class ClusterCutter {
