@@ -200,7 +200,9 @@ final class LeaderFetcher {
     private void fetch(List<FollowerTurn.Position> toAsk, List<FollowerTurn.Answer> heldBack, long retryAtMs) {
         state = State.WITH_LEADER;
         List<FollowerTurn.Position> positions = pieces.isUnderWay() ? toAsk : order.of(toAsk);
-        long untilRetryMs = Math.max(1, retryAtMs - System.currentTimeMillis());
+        // After a nudge during the round, a shard may have positions that this fetch lacks.
+        long untilRetryMs = nudged ? 1 : Math.max(1, retryAtMs - System.currentTimeMillis());
+        nudged = false;
         int waitMs = (int) Math.min(positions.isEmpty() ? quietWaitMs() : waitMs(positions.size()), untilRetryMs);
         ReplicaMessage.Fetch request = new ReplicaMessage.Fetch(
                 ports.nodeId(),
@@ -215,9 +217,6 @@ final class LeaderFetcher {
                                 it.position(),
                                 it.highWatermark()))
                         .toList());
-        if (nudged) {
-            nudged = false;
-        }
         ports.transport().fetch(leaderId, request, waitMs + PATIENCE_MS).onComplete(done -> {
             CopySession.Outcome outcome = CopySession.Outcome.NONE;
             List<FollowerTurn.Answer> answers = new ArrayList<>();
