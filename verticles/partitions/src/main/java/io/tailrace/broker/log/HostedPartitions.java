@@ -61,6 +61,8 @@ final class HostedPartitions {
     /** The reads that wait at partitions that were never written. */
     private final Map<PartitionKey, WaitList> awaitingLog = new HashMap<>();
 
+    private long lastElectionMs;
+
     HostedPartitions(
             int shard,
             ShardRules rules,
@@ -402,6 +404,12 @@ final class HostedPartitions {
             log.startEpoch(replicas.leaderEpoch());
         }
         leaders.step(hosted, new LeaderEvent.Elected<>(replicas, log.logEndOffset(), log.durableEndOffset()), nowMs);
+        lastElectionMs = nowMs;
+    }
+
+    /** When a partition of this shard last began a leader epoch here. */
+    long lastElectionMs() {
+        return lastElectionMs;
     }
 
     private void resign(HostedPartition hosted, Errors why, long nowMs) {

@@ -37,21 +37,24 @@ final class Lookups {
     ListOffsets.Reply listOffsets(ListOffsets request, long nowMs) {
         List<ListOffsets.Result> results = new ArrayList<>(request.parts().size());
         for (ListOffsets.Part part : request.parts()) {
-            partitions.shardLog().makeRoom(results.size());
-            HostedPartition partition = partitions.find(part.partition(), nowMs);
-            if (partition == null) {
-                results.add(absent(part, partitions.absence(part.partition(), part.leaderEpoch())));
-                continue;
-            }
-            Errors error = check(partition, part.leaderEpoch());
-            results.add(
-                    error == Errors.NONE
-                            ? online(
-                                    () -> offset(partition, part.timestamp(), request.isolation()),
-                                    ListOffsets.Result.refused(Errors.KAFKA_STORAGE_ERROR))
-                            : ListOffsets.Result.refused(error));
+            results.add(offset(part, request.isolation(), results.size(), nowMs));
         }
         return new ListOffsets.Reply(results);
+    }
+
+    /** @param place of the part in its request */
+    ListOffsets.Result offset(ListOffsets.Part part, Isolation isolation, int place, long nowMs) {
+        partitions.shardLog().makeRoom(place);
+        HostedPartition partition = partitions.find(part.partition(), nowMs);
+        if (partition == null) {
+            return absent(part, partitions.absence(part.partition(), part.leaderEpoch()));
+        }
+        Errors error = check(partition, part.leaderEpoch());
+        return error == Errors.NONE
+                ? online(
+                        () -> offset(partition, part.timestamp(), isolation),
+                        ListOffsets.Result.refused(Errors.KAFKA_STORAGE_ERROR))
+                : ListOffsets.Result.refused(error);
     }
 
     /** Of a partition that has no log if {@code absence} is NONE: nothing was ever written to it. */

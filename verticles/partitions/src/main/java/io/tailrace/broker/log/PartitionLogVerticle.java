@@ -64,6 +64,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     private Followers followers;
     private IsrProposals proposals;
     private Lookups lookups;
+    private OffsetLookups offsets;
     private Housekeeping housekeeping;
     private FailureReports failures;
     private SyncHelpers helpers;
@@ -127,6 +128,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked);
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, ports.directories());
+        offsets = new OffsetLookups(replies, deadlines, partitions, lookups);
         deletions = new Deletions(replies, deadlines, leaders);
         commit = new GroupCommit(
                 new GroupCommit.Surroundings(vertx, ports.meters(), helpers, this::onLogLost),
@@ -236,7 +238,7 @@ public final class PartitionLogVerticle extends VerticleBase {
             case BeginVerification begin -> replies.reply(call, lookups.beginVerification(begin, nowMs));
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
-            case ListOffsets list -> replies.reply(call, lookups.listOffsets(list, nowMs));
+            case ListOffsets list -> offsets.onListOffsets(call, list, nowMs);
             case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
             case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
             case DescribeProducers describe -> replies.reply(call, lookups.describeProducers(describe, nowMs));
@@ -337,6 +339,7 @@ public final class PartitionLogVerticle extends VerticleBase {
                     parked.endSessions();
                     followers.close();
                     deletions.close();
+                    offsets.close();
                     replies.flush();
                     partitions.shardLog().close(helpers);
                     helpers.close();

@@ -129,11 +129,19 @@ final class TestNode implements AutoCloseable {
     }
 
     private void join(ReplicaTransport transport, long mendingBytesPerSecond) {
-        controller.join(id, incarnation);
-        ReplicaPorts copying =
-                new ReplicaPorts(id, incarnation, bus, controller, transport, replicaLagMaxMs, mendingBytesPerSecond);
+        ReplicaPorts copying = register(transport, mendingBytesPerSecond);
         deployed.add(await(vertx.deployVerticle(new ReplicaServerVerticle(copying), ReplicaServerVerticle.options())));
         deployed.add(await(vertx.deployVerticle(new ReplicaFetcherVerticle(copying))));
+    }
+
+    /** Registers the node, without copying. */
+    ReplicaPorts register(ReplicaTransport transport, long mendingBytesPerSecond) {
+        controller.join(id, incarnation);
+        return new ReplicaPorts(id, incarnation, bus, controller, transport, replicaLagMaxMs, mendingBytesPerSecond);
+    }
+
+    Vertx vertx() {
+        return vertx;
     }
 
     /** Looks for rot all the time. */
@@ -273,7 +281,7 @@ final class TestNode implements AutoCloseable {
         return await(bus.ask(bus.shardOf(partition), request));
     }
 
-    private static <T> T await(Future<T> future) {
+    static <T> T await(Future<T> future) {
         try {
             return future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
         } catch (Exception e) {

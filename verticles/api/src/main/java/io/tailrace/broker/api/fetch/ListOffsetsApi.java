@@ -37,7 +37,7 @@ import org.apache.kafka.common.resource.ResourceType;
  * -2 here (from 8, KIP-405). Nothing is tiered, so -5 (the tiered end, from 9) and -6 (the start of pending uploads, from 11)
  * return -1. A special timestamp that the version does not know is UNSUPPORTED_VERSION. A partition named twice is
  * INVALID_REQUEST. Leader epochs are checked from 4 on (KIP-320). Until a new leader knows its high watermark, it answers only
- * for the start; all else gets OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is
+ * for the start; all else waits briefly, then gets OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is
  * not needed: nothing waits for a remote store.
  */
 public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authorizer)

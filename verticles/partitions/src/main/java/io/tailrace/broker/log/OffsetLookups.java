@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.broker.bus.Call;
+import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.cluster.bus.ListOffsets;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Lets requests for offsets wait while a new leader learns its high watermark from its followers. Some clients, such as
+ * Sarama, report OFFSET_NOT_AVAILABLE to their application.
+ *
+ * <p>A request waits only shortly after an election in this shard. So a partition that lacks followers does not delay every
+ * request.
+ */
+final class OffsetLookups {
+
+    /** Followers that fetch before the leader knows of its election try again after 200 ms. */
+    private static final long AFTER_ELECTION_MS = 1_000;
+
+    private static final long RETRY_MS = 20;
+
+    /** One request. */
+    private final class Pending extends DeadlineWheel.Deadline {
+        private final Call<?> call;
+        private final ListOffsets request;
+        private final List<ListOffsets.Result> results;
+        private final long endMs;
+
+        Pending(Call<?> call, ListOffsets request, ListOffsets.Reply first, long endMs) {
+            this.call = call;
+            this.request = request;
+            this.results = new ArrayList<>(first.results());
+            this.endMs = endMs;
+        }
+
+        @Override
+        void expire(long nowMs) {
+            for (int i = 0; i < results.size(); i++) {
+                if (isEarly(results.get(i))) {
+                    results.set(i, lookups.offset(request.parts().get(i), request.isolation(), i, nowMs));
+                }
+            }
+            if (mayWait(results, endMs, nowMs)) {
+                deadlines.add(this, nowMs + RETRY_MS);
+            } else {
+                pending.remove(this);
+                answer();
+            }
+        }
+
+        void answer() {
+            replies.reply(call, new ListOffsets.Reply(results));
+        }
+    }
+
+    private final Replies replies;
+    private final DeadlineWheel deadlines;
+    private final HostedPartitions partitions;
+    private final Lookups lookups;
+    private final Set<Pending> pending = new LinkedHashSet<>();
+
+    OffsetLookups(Replies replies, DeadlineWheel deadlines, HostedPartitions partitions, Lookups lookups) {
+        this.replies = replies;
+        this.deadlines = deadlines;
+        this.partitions = partitions;
+        this.lookups = lookups;
+    }
+
+    void onListOffsets(Call<?> call, ListOffsets request, long nowMs) {
+        ListOffsets.Reply reply = lookups.listOffsets(request, nowMs);
+        long endMs = Math.min(nowMs, partitions.lastElectionMs()) + AFTER_ELECTION_MS;
+        if (mayWait(reply.results(), endMs, nowMs)) {
+            Pending waiting = new Pending(call, request, reply, endMs);
+            pending.add(waiting);
+            deadlines.add(waiting, nowMs + RETRY_MS);
+        } else {
+            replies.reply(call, reply);
+        }
+    }
+
+    private static boolean mayWait(List<ListOffsets.Result> results, long endMs, long nowMs) {
+        return nowMs < endMs && results.stream().anyMatch(OffsetLookups::isEarly);
+    }
+
+    private static boolean isEarly(ListOffsets.Result result) {
+        return result.error() == Errors.OFFSET_NOT_AVAILABLE;
+    }
+
+    /** Answers all waiting requests, because the shard stops. */
+    void close() {
+        for (Pending waiting : pending) {
+            deadlines.cancel(waiting);
+            waiting.answer();
+        }
+        pending.clear();
+    }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.controller.TestController;
+import io.tailrace.cluster.bus.ByteBudget;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.bus.ReplicaMessage;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The moments after an election, on node 1. The test plays nodes 2 and 3. */
+class NewLeaderTest {
+
+    @TempDir
+    private Path directory;
+
+    private final TestController controller = new TestController();
+    private final Promise<ReplicaMessage.Fetch> firstFetch = Promise.promise();
+    private TestNode node;
+    private ReplicaPorts ports;
+
+    @BeforeEach
+    void start() {
+        node = new TestNode(1, directory, controller, 600_000);
+        ports = node.register(new SilentLeader(), 1);
+        controller.join(2, new Uuid(2, 2));
+        controller.join(3, new Uuid(3, 3));
+    }
+
+    @AfterEach
+    void stop() {
+        node.close();
+    }
+
+    /** That fetch may lack a partition, whose producers would wait until the leader responds. */
+    @Test
+    void aFetchDoesNotWaitAtTheLeaderIfMetadataChangedWhileItWasPrepared() {
+        controller.createTopic("followed", List.of(2, 1), 1);
+
+        node.vertx().runOnContext(any -> {
+            LeaderFetcher fetcher = new LeaderFetcher(node.vertx(), ports, 2, new CopyPace(1, 1, 0, 0));
+            fetcher.nudge();
+            fetcher.nudge();
+        });
+
+        assertThat(TestNode.await(firstFetch.future()).maxWaitMs()).isEqualTo(1);
+    }
+
+    /** Repeated, because a busy machine can delay the fetch until the wait is over. */
+    @Test
+    void aRequestForTheEndWaitsForTheFollowersFirstFetch() {
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            PartitionKey key = electedWithAnUncommittedRecord();
+
+            Future<ListOffsets.Reply> end = end(key);
+            fetchAtTheEnd(key);
+
+            assertThat(TestNode.await(end).results()).containsExactly(new ListOffsets.Result(Errors.NONE, -1, 1, 1));
+        });
+    }
+
+    @Test
+    void aRequestForTheEndFailsIfNoFollowerFetches() {
+        assertThat(TestNode.await(end(electedWithAnUncommittedRecord())).results())
+                .containsExactly(ListOffsets.Result.refused(Errors.OFFSET_NOT_AVAILABLE));
+    }
+
+    private PartitionKey electedWithAnUncommittedRecord() {
+        String topic = "t" + controller.image().version();
+        PartitionKey key = PartitionKey.of(controller.createTopic(topic, List.of(1, 2, 3), 2), 0);
+        assertThat(node.append(key, "a record", 10).error()).isEqualTo(Errors.REQUEST_TIMED_OUT);
+        controller.reassign(topic, List.of(1, 2));
+        return key;
+    }
+
+    private Future<ListOffsets.Reply> end(PartitionKey key) {
+        ListOffsets.Part latest = new ListOffsets.Part(key, -1, -1);
+        return ports.bus().ask(node.shardOf(key), new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(latest)));
+    }
+
+    private void fetchAtTheEnd(PartitionKey key) {
+        Read.Follower follower =
+                new Read.Follower(2, controller.image().brokers().get(2).epoch(), null);
+        List<Read.Part> parts = List.of(new Read.Part(key, 1, 1, 1, 0, 0, 0));
+        Read fetch = new Read(Isolation.LOG_END, 0, new ReadGate(0), new ByteBudget(1), parts, follower, false);
+        assertThat(TestNode.await(ports.bus().ask(node.shardOf(key), fetch)).results())
+                .extracting(Read.Result::error)
+                .containsExactly(Errors.NONE);
+    }
+
+    private final class SilentLeader implements ReplicaTransport {
+
+        @Override
+        public Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs) {
+            firstFetch.complete(request);
+            return Promise.<Answer>promise().future();
+        }
+
+        @Override
+        public void release(int leaderId, ReplicaMessage.Release release) {}
+
+        @Override
+        public Future<Service> serve(
+                int nodeId,
+                Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
+                Consumer<ReplicaMessage.Release> releases) {
+            return Future.failedFuture("node 1 serves no fetches in this test");
+        }
+    }
+}
