@@ -53,6 +53,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  *
  * <p>Small in the build; {@code bin/chaos scaling --nodes 6 --partitions 60 --megabytes 2000 --rate 1000} for more, and for nodes that restart, stop together,
  * and are lost, and for small disks (as root). {@code --seconds 1800} watches the largest cluster for so long: nothing may move.
+ * {@code --sarama true} also reads the lag of the consumer every second.
  */
 class ScalingIT {
 
@@ -100,7 +101,8 @@ class ScalingIT {
             start(1);
             create();
             assertThat(described()).allSatisfy(it -> assertThat(it.replicas()).hasSize(1));
-            try (RollingLoad load = load()) {
+            try (RollingLoad load = load();
+                    SaramaLag lag = new SaramaLag(dir, cluster.address(1), "t")) {
                 begin(load);
                 start(2);
                 start(3);
@@ -139,6 +141,7 @@ class ScalingIT {
                 cluster.kill(STATELESS);
                 awaitProgress(load);
                 awaitAll(load);
+                lag.assertNoErrors();
             }
         }
     }
@@ -162,6 +165,7 @@ class ScalingIT {
 
                 cluster.kill(NODES - 1);
                 start(NODES - 1);
+                awaitServing(NODES - 1);
                 awaitShares("node " + (NODES - 1) + " killed and restarted", load, upTo(NODES));
                 assertThat(seen).isEqualTo(before);
 
@@ -230,6 +234,13 @@ class ScalingIT {
         }
         cluster.eventually(
                 () -> assertThat(get(admin.describeCluster().nodes())).hasSize(nodes));
+    }
+
+    /** Until then, metadata may still show the killed process as in sync. */
+    private void awaitServing(int node) {
+        try (Admin only = cluster.admin(node)) {
+            cluster.eventually(() -> get(only.describeCluster().nodes()));
+        }
     }
 
     private static Integer[] upTo(int nodes) {
