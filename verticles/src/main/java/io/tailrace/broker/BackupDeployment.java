@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.protocol.BackupProtocol;
+import io.tailrace.cluster.metadata.Outcome;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.api.config.BackupConfigsApi;
+import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.backup.BackupPorts;
 import io.tailrace.broker.backup.BackupVerticle;
 import io.tailrace.broker.bus.Bus;
@@ -18,7 +25,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Puts the backup of a node together. Without {@code backup.to} it starts nothing. */
-final class BackupDeployment implements BackupConfigsApi.Backup {
+final class BackupDeployment implements CommandConfigsApi.Resource {
 
     private final Vertx vertx;
     private final MarkerGate markers;
@@ -56,13 +63,24 @@ final class BackupDeployment implements BackupConfigsApi.Backup {
     }
 
     @Override
-    public Map<String, String> status() {
-        return verticle.map(it -> it.status().rows(System.currentTimeMillis())).orElse(Map.of());
+    public byte type() {
+        return BackupProtocol.RESOURCE_TYPE;
     }
 
     @Override
-    public Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
-        return verticle.map(it -> it.restoreTopic(topic, arguments, dryRun))
-                .orElseGet(() -> Future.failedFuture("this node has no backup.to"));
+    public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
+        Map<String, String> rows = verticle.map(it -> it.status().rows(System.currentTimeMillis())).orElse(Map.of());
+        return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
+    }
+
+    /** Begins to restore the topic that the resource names. */
+    @Override
+    public Future<IncrementalAlterConfigsResponseData> command(IncrementalAlterConfigsRequestData request, boolean isFromNode) {
+        var topic = request.resources().iterator().next();
+        return verticle.map(it -> it.restoreTopic(topic.resourceName(), CommandConfigsApi.arguments(topic), request.validateOnly()))
+                .orElseGet(() -> Future.failedFuture("this node has no backup.to"))
+                .map(report -> new Outcome(Errors.NONE, report))
+                .otherwise(failure -> Outcome.refused(Errors.INVALID_REQUEST, String.valueOf(failure.getMessage())))
+                .map(outcome -> CommandConfigsApi.reported(request, outcome));
     }
 }

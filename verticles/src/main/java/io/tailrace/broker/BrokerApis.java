@@ -15,9 +15,8 @@ import io.tailrace.broker.api.access.SaslHandshakeApi;
 import io.tailrace.broker.api.cluster.AdminApis;
 import io.tailrace.broker.api.cluster.AlterReplicaLogDirsApi;
 import io.tailrace.broker.api.cluster.DescribeLogDirsApi;
-import io.tailrace.broker.api.config.BackupConfigsApi;
 import io.tailrace.broker.api.config.LogbackLevels;
-import io.tailrace.broker.api.config.MirrorConfigsApi;
+import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.api.fetch.FetchApi;
 import io.tailrace.broker.api.fetch.FetchSessions;
 import io.tailrace.broker.api.fetch.ListOffsetsApi;
@@ -118,7 +117,7 @@ final class BrokerApis {
             Optional<AuditLog> audit,
             NodeMetrics metrics,
             SchemaLookup schemas,
-            BackupConfigsApi.Backup backup) {
+            CommandConfigsApi.Resource backup) {
         Authorizer authorizer =
                 audit.map(log -> log.watch(gatekeeper.authorizer())).orElseGet(gatekeeper::authorizer);
         MetadataView view = metadata.view();
@@ -151,8 +150,8 @@ final class BrokerApis {
         apis.add(new PushTelemetryApi(view, metrics.clients()));
         OwnCluster own = new OwnCluster(metadata.properties(), view, metadata.controller(), nodes, topics);
         NodeMirror mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
-        apis.replaceAll(api -> MirrorConfigsApi.around(api, mirror, authorizer));
-        apis.replaceAll(api -> BackupConfigsApi.around(api, backup, authorizer));
+        apis.replaceAll(api -> CommandConfigsApi.around(api, mirror, authorizer));
+        apis.replaceAll(api -> CommandConfigsApi.around(api, backup, authorizer));
         audit.ifPresent(log -> apis.replaceAll(log::watch));
         return ApiRegistry.of(
                 apis,

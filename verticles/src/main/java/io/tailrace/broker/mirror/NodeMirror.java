@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.api.config.MirrorConfigsApi;
+import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MirrorState;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Safe from any thread.
  */
-public final class NodeMirror implements MirrorConfigsApi.Mirror {
+public final class NodeMirror implements CommandConfigsApi.Resource {
     static final int DESCRIBE_VERSION = 4;
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeMirror.class);
@@ -123,20 +124,25 @@ public final class NodeMirror implements MirrorConfigsApi.Mirror {
     }
 
     @Override
+    public byte type() {
+        return MirrorProtocol.RESOURCE_TYPE;
+    }
+
+    @Override
     public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
         Supplier<Future<DescribeConfigsResponseData>> status = () -> new MirrorStatus(own)
                 .rows(rounds())
-                .map(rows -> MirrorConfigsApi.described(request, Outcome.ok(), rows));
+                .map(rows -> CommandConfigsApi.described(request, Outcome.ok(), rows));
         Future<DescribeConfigsResponseData> described;
         if (request.resources().getFirst().resourceName().equals(MirrorStatus.PROBLEMS)) {
             described = onContext(
-                    () -> Future.succeededFuture(MirrorConfigsApi.described(request, Outcome.ok(), problems())));
+                    () -> Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), problems())));
         } else if (MirrorSettings.of(own.image()).isEmpty()) {
             described = onContext(status); // every open console asks
         } else {
             described = atController(request, DESCRIBE_VERSION, isFromNode, status);
         }
-        return described.otherwise(failure -> MirrorConfigsApi.described(request, refusal(failure), List.of()));
+        return described.otherwise(failure -> CommandConfigsApi.described(request, refusal(failure), List.of()));
     }
 
     private List<Map.Entry<String, String>> problems() {
@@ -149,14 +155,13 @@ public final class NodeMirror implements MirrorConfigsApi.Mirror {
             IncrementalAlterConfigsRequestData request, boolean isFromNode) {
         IncrementalAlterConfigsRequestData.AlterConfigsResource command =
                 request.resources().iterator().next();
-        Map<String, String> arguments = new HashMap<>();
-        command.configs().forEach(it -> arguments.put(it.name(), Objects.requireNonNullElse(it.value(), "")));
+        Map<String, String> arguments = CommandConfigsApi.arguments(command);
         return this.<IncrementalAlterConfigsResponseData>atController(
                         request, COMMAND_VERSION, isFromNode, () -> commands.run(
                                         command.resourceName(), arguments, request.validateOnly())
-                                .map(report -> MirrorConfigsApi.reported(
+                                .map(report -> CommandConfigsApi.reported(
                                         request, new Outcome(Errors.NONE, String.join("\n", report)))))
-                .otherwise(failure -> MirrorConfigsApi.reported(request, refusal(failure)));
+                .otherwise(failure -> CommandConfigsApi.reported(request, refusal(failure)));
     }
 
     private <R extends ApiMessage> Future<R> atController(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Read;
@@ -30,6 +31,10 @@ final class MirroredLogs {
             Errors.NOT_ENOUGH_REPLICAS,
             "The topic is a mirror of another cluster. It accepts writes after tailrace mirror switch.");
 
+    private static final Append.Result RESTORING = Append.Result.refused(
+            Errors.NOT_ENOUGH_REPLICAS,
+            "The topic is being restored from a backup. It accepts writes when the restore is complete.");
+
     /** The log would let these batches use the space that followers of other partitions need. */
     private static final Append.Result NO_ROOM =
             Append.Result.refused(Errors.KAFKA_STORAGE_ERROR, "less than log.dir.min.free.bytes is free");
@@ -48,7 +53,10 @@ final class MirroredLogs {
         // A transaction of this cluster has no records here, and must be able to end.
         RecordBatchView batch = new RecordBatchView().over(part.records());
         boolean isMarker = request.origin() == Append.Origin.COORDINATOR && batch.next() && batch.isControl();
-        return isMarker ? new Append.Result(Errors.NONE, -1, -1, -1, List.of(), null) : READ_ONLY;
+        if (isMarker) {
+            return new Append.Result(Errors.NONE, -1, -1, -1, List.of(), null);
+        }
+        return MirrorState.of(partition.topic()).filter(MirrorState::isRestore).isPresent() ? RESTORING : READ_ONLY;
     }
 
     /** Where an epoch ends for a fetch. A replica that is ahead by an epoch truncates; it must not take that for having nothing in common. */

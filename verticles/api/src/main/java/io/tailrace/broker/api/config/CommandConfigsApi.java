@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.config;
 
+import java.util.HashMap;
+import java.util.Objects;
+import java.util.Collection;
 import io.tailrace.broker.api.Permissions;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.metadata.Outcome;
-import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -25,14 +27,17 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Passes configuration requests about the mirror ({@link MirrorProtocol}) to it, and all others to the API that it wraps.
+ * Passes configuration requests about a resource that Kafka does not have, the mirror or the backup, to it. The wrapped API gets all others.
  *
- * <p>The state needs DESCRIBE_CONFIGS on the cluster. Commands need ALTER_CONFIGS and ALTER, because a mirror creates rules.
+ * <p>The state needs DESCRIBE_CONFIGS on the cluster. Commands need ALTER_CONFIGS and ALTER, because a mirror creates rules, and a restore can show any
+ * topic under another name.
  */
-public record MirrorConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Mirror mirror, Authorizer authorizer)
+public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource resource, Authorizer authorizer)
         implements KafkaApi<Q> {
-    /** The cluster's mirror. Its futures never fail. */
-    public interface Mirror {
+    /** Safe from any thread. Its futures never fail. */
+    public interface Resource {
+        byte type();
+
         /** @param isFromNode whether another node has passed the request on */
         Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode);
 
@@ -41,9 +46,9 @@ public record MirrorConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Mirror mir
     }
 
     /** The API, wrapped if it is one of the two. */
-    public static <Q extends ApiMessage> KafkaApi<Q> around(KafkaApi<Q> api, Mirror mirror, Authorizer authorizer) {
+    public static <Q extends ApiMessage> KafkaApi<Q> around(KafkaApi<Q> api, Resource resource, Authorizer authorizer) {
         return api.key() == ApiKeys.DESCRIBE_CONFIGS || api.key() == ApiKeys.INCREMENTAL_ALTER_CONFIGS
-                ? new MirrorConfigsApi<>(api, mirror, authorizer)
+                ? new CommandConfigsApi<>(api, resource, authorizer)
                 : api;
     }
 
@@ -73,17 +78,17 @@ public record MirrorConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Mirror mir
                 Outcome.refused(Errors.CLUSTER_AUTHORIZATION_FAILED, Errors.CLUSTER_AUTHORIZATION_FAILED.message());
         if (request instanceof DescribeConfigsRequestData it
                 && it.resources().size() == 1
-                && it.resources().getFirst().resourceType() == MirrorProtocol.RESOURCE_TYPE) {
+                && it.resources().getFirst().resourceType() == resource.type()) {
             return new Permissions(authorizer, context).onCluster(AclOperation.DESCRIBE_CONFIGS)
-                    ? mirror.describe(it, isFromNode(context))
+                    ? resource.describe(it, isFromNode(context))
                     : Future.succeededFuture(described(it, denied, List.of()));
         }
         if (request instanceof IncrementalAlterConfigsRequestData it
                 && it.resources().size() == 1
-                && it.resources().iterator().next().resourceType() == MirrorProtocol.RESOURCE_TYPE) {
+                && it.resources().iterator().next().resourceType() == resource.type()) {
             Permissions sender = new Permissions(authorizer, context);
             return sender.onCluster(AclOperation.ALTER_CONFIGS) && sender.onCluster(AclOperation.ALTER)
-                    ? mirror.command(it, isFromNode(context))
+                    ? resource.command(it, isFromNode(context))
                     : Future.succeededFuture(reported(it, denied));
         }
         return api.handle(context, request);
@@ -93,12 +98,18 @@ public record MirrorConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Mirror mir
         return context.principal().getPrincipalType().equals(NodeApis.NODE.getPrincipalType());
     }
 
+    public static Map<String, String> arguments(AlterConfigsResource command) {
+        Map<String, String> arguments = new HashMap<>();
+        command.configs().forEach(it -> arguments.put(it.name(), Objects.requireNonNullElse(it.value(), "")));
+        return arguments;
+    }
+
     /** The response with these rows. */
     public static DescribeConfigsResponseData described(
-            DescribeConfigsRequestData request, Outcome outcome, List<Map.Entry<String, String>> rows) {
+            DescribeConfigsRequestData request, Outcome outcome, Collection<Map.Entry<String, String>> rows) {
         return new DescribeConfigsResponseData()
                 .setResults(List.of(new DescribeConfigsResult()
-                        .setResourceType(MirrorProtocol.RESOURCE_TYPE)
+                        .setResourceType(request.resources().getFirst().resourceType())
                         .setResourceName(request.resources().getFirst().resourceName())
                         .setErrorCode(outcome.error().code())
                         .setErrorMessage(outcome.message())
