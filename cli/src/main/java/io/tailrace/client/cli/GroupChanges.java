@@ -89,7 +89,7 @@ final class GroupChanges {
         }
     }
 
-    private static void commit(Cluster cluster, int node, String group, Map<TopicPartition, Long> next) {
+    static void commit(Cluster cluster, int node, String group, Map<TopicPartition, Long> next) {
         OffsetCommitRequestData request = new OffsetCommitRequestData().setGroupId(group);
         Offsets.byTopic(next.keySet()).forEach((topic, numbers) -> request.topics()
                 .add(new OffsetCommitRequestTopic()

@@ -96,14 +96,18 @@ final class Groups {
         return end == null ? 0 : Math.max(0, end - committed);
     }
 
-    private static List<ListedGroup> listed(Cluster cluster, int node) {
-        ListGroupsResponseData answer = Retry.with(() -> {
+    /** Groups of all kinds that this node coordinates. */
+    static List<ListedGroup> all(Cluster cluster, int node) {
+        return Retry.with(() -> {
             ListGroupsResponseData groups =
                     cluster.node(node, new ListGroupsRequestData(), new ListGroupsResponseData());
             CommandException.check("groups of node " + node, groups.errorCode(), null);
-            return groups;
+            return groups.groups();
         });
-        return answer.groups().stream()
+    }
+
+    private static List<ListedGroup> listed(Cluster cluster, int node) {
+        return all(cluster, node).stream()
                 .filter(group -> (group.protocolType().equals("consumer")
                                 || group.protocolType().isEmpty()
                                 || ShareGroups.isOne(group))

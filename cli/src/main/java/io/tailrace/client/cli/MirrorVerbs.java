@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -51,20 +52,10 @@ final class MirrorVerbs {
                         "Copies a Kafka cluster into this one, with the same offsets. The nodes copy topics, groups, rules and quotas until the switch;"
                                 + " consumers can read meanwhile. Run it again to change the options. Without an address it shows the status.",
                         call -> call.words().isEmpty() ? status(call) : start(call),
-                        Option.of("--topics", "REGEX", "copy only topics with such names"),
-                        Option.of("--except", "REGEX", "leave out topics with such names"),
-                        Option.of("--skip", "PARTS", "leave out some of groups,rules,quotas"),
-                        Option.of(
-                                "--source-login",
-                                "NAME[:PASSWORD]",
-                                "log in at the source; without a password, " + PASSWORD + " has it"),
-                        Option.flag("--source-tls", "encrypt towards the source"),
-                        Option.of("--source-ca", "FILE", "encrypt, and trust the certificates in this PEM file"),
-                        Option.of(
-                                "--source-config",
-                                "FILE",
-                                "properties of Kafka's clients for the source; files that they name must be on each node"),
-                        Option.of("--source-property", "NAME=VALUE", "one such property")),
+                        withLogin(
+                                Option.of("--topics", "REGEX", "copy only topics with such names"),
+                                Option.of("--except", "REGEX", "leave out topics with such names"),
+                                Option.of("--skip", "PARTS", "leave out some of groups,rules,quotas"))),
                 new Verb(
                         "mirror status",
                         "",
@@ -82,6 +73,14 @@ final class MirrorVerbs {
                                 "fail if the source's records or offsets change within this time (1000)"),
                         Option.flag("--force", "the source is lost: switch with what is copied")),
                 new Verb(
+                        "mirror back",
+                        "HOST:PORT [TOPIC...]",
+                        "Undoes the switch of these topics, or of all: writes their newer records to the source, and sets the groups' offsets there."
+                                + " Stop their clients first. A second run continues the first.",
+                        MirrorVerbs::back,
+                        withLogin(Option.flag(
+                                "--dry-run", "only show the offsets of the switch, and count the records"))),
+                new Verb(
                         "mirror stop",
                         "",
                         "Stops copying and removes the source's login. Topics that are not switched stay read-only.",
@@ -92,10 +91,49 @@ final class MirrorVerbs {
                         Option.flag("--delete", "delete the copies that are not switched")));
     }
 
+    private static Option[] withLogin(Option... own) {
+        return Stream.concat(
+                        Stream.of(own),
+                        Stream.of(
+                                Option.of(
+                                        "--source-login",
+                                        "NAME[:PASSWORD]",
+                                        "log in at the source; without a password, " + PASSWORD + " has it"),
+                                Option.flag("--source-tls", "encrypt towards the source"),
+                                Option.of(
+                                        "--source-ca", "FILE", "encrypt, and trust the certificates in this PEM file"),
+                                Option.of(
+                                        "--source-config",
+                                        "FILE",
+                                        "properties of Kafka's clients for the source; files that they name must be on each node"),
+                                Option.of("--source-property", "NAME=VALUE", "one such property")))
+                .toArray(Option[]::new);
+    }
+
+    private static int back(TypedCommand call) throws IOException {
+        List<String> topics = call.words().size() > 1
+                ? call.words().subList(1, call.words().size())
+                : rows(call).stream()
+                        .filter(row -> row.name().startsWith(MirrorProtocol.TOPIC)
+                                && row.value().startsWith("switched"))
+                        .map(row -> row.name().substring(MirrorProtocol.TOPIC.length()))
+                        .toList();
+        if (topics.isEmpty()) {
+            throw new CommandException("no topic is switched; before a switch, tailrace mirror stop is the way back");
+        }
+        try (Cluster here = Server.cluster(call);
+                Cluster source = new Server(Address.list(call.word(0)), sourceProperties(call)).cluster()) {
+            return CommandOutput.print(
+                    call,
+                    new MirrorBack(here, source, call.has("--dry-run"))
+                            .run(topics.stream().distinct().toList()));
+        }
+    }
+
     private static int start(TypedCommand call) throws IOException {
         if (!call.word(0).contains(":")) {
             throw new MisuseException("the source is HOST:PORT, not '" + call.word(0) + "'"
-                    + DidYouMean.question(call.word(0), List.of("status", "switch", "stop")));
+                    + DidYouMean.question(call.word(0), List.of("status", "switch", "back", "stop")));
         }
         Map<String, String> arguments = new TreeMap<>();
         arguments.put(

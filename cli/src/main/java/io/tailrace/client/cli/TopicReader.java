@@ -74,6 +74,14 @@ final class TopicReader {
         this.toEnd = toEnd;
     }
 
+    /** Reads the committed records of one partition between two offsets, of which the second is exclusive. */
+    static TopicReader between(Cluster cluster, TopicPartition partition, long start, long end) {
+        TopicReader reader = new TopicReader(cluster, () -> List.of(partition), "earliest", true);
+        reader.next.put(partition, start);
+        reader.ends.put(partition, end);
+        return reader;
+    }
+
     /** The next records, which may be none yet; null after the last one, or if the topic is deleted. */
     @Nullable
     List<ConsumerRecord<byte[], byte[]>> read() {

@@ -10,6 +10,7 @@ import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.mirror.MirrorProtocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,9 +19,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Decides ChangeMirror. */
 final class MirrorChanges {
-    /** A client may have seen elections at the source that the mirror has missed. It ignores metadata with a lower epoch. */
-    private static final int EPOCHS_TO_SPARE = 1_000;
-
     private MirrorChanges() {}
 
     static ControllerReply decide(MirrorChange change, TopicCreation creation, TopicIds ids, Draft draft) {
@@ -87,7 +85,7 @@ final class MirrorChanges {
                         ? new MetadataRecord.ConfigChanged(target, Map.of(), List.of(MirrorState.KEY))
                         : new MetadataRecord.ConfigChanged(target, Map.of(MirrorState.KEY, state.text()), List.of()));
         for (PartitionImage partition : topic.partitions()) {
-            int epoch = Math.max(partition.leaderEpoch(), switched.sourceEpoch()) + EPOCHS_TO_SPARE;
+            int epoch = Math.max(partition.leaderEpoch(), switched.sourceEpoch()) + MirrorProtocol.EPOCHS_TO_SPARE;
             records.add(new MetadataRecord.PartitionChanged(topic.id(), EpochJumps.above(partition, epoch)));
         }
         return records;

@@ -55,5 +55,11 @@ public final class MirrorProtocol {
     /** Row of {@link #STATUS}, any number of times: a sentence about something that is not copied. */
     public static final String NOTE = "note";
 
+    /**
+     * A switch raises leader epochs by more than this above the source's. A client may have seen elections there that the mirror has missed, and it ignores
+     * metadata with a lower epoch. The jump also marks the offset of the switch in each log.
+     */
+    public static final int EPOCHS_TO_SPARE = 1_000;
+
     private MirrorProtocol() {}
 }

@@ -23,6 +23,7 @@ final class RequestVersions {
         {20, 5, 4}, // DeleteTopics
         {21, 2, 2}, // DeleteRecords
         {22, 4, 2}, // InitProducerId
+        {23, 4, 4}, // OffsetForLeaderEpoch
         {29, 3, 2}, // DescribeAcls
         {30, 3, 2}, // CreateAcls
         {31, 3, 2}, // DeleteAcls
