@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,9 @@ public sealed interface AdminRequest extends GroupRequest {
 
     /** Describes a group of this type. Answered with a {@link KafkaResponse}: the {@code DescribedGroup} of the type's own response. */
     record Describe(GroupType type, String groupId) implements AdminRequest {}
+
+    /** Gives a new or empty classic group the members that it has in another cluster. Answered with {@link Done}. */
+    record TakeOver(String groupId, DescribedGroup original) implements AdminRequest {}
 
     /** Deletes a group and its offsets. Answered with {@link Done}. */
     record Delete(String groupId) implements AdminRequest {}

@@ -122,6 +122,12 @@ final class ClassicGroup implements Group {
         enter(ClassicState.STABLE, nowMs);
     }
 
+    /** As {@link #become}, for members from another cluster. No response of Kafka names their generation or their leader. */
+    void takeOver(List<Roster.Member> strangers, String type, long nowMs) {
+        become(new Roster(0, null, strangers), type, nowMs);
+        leader = null;
+    }
+
     /** The members in the form that other kinds of groups take over. */
     Roster roster() {
         return new Roster(
@@ -156,6 +162,19 @@ final class ClassicGroup implements Group {
 
     int generation() {
         return generation;
+    }
+
+    /** Whether the members are from another cluster, and none has named its generation yet. Other groups have no protocol before generation 1. */
+    boolean lacksGeneration() {
+        return generation == 0 && protocolName != null;
+    }
+
+    /** Checks the generation that a known member names, or learns it. */
+    boolean acceptsGeneration(int named) {
+        if (lacksGeneration() && named > 0) {
+            generation = named;
+        }
+        return named == generation;
     }
 
     @Nullable
@@ -430,7 +449,7 @@ final class ClassicGroup implements Group {
         if (identity != Errors.NONE) {
             return identity;
         }
-        if (commit.generation() != generation) {
+        if (!acceptsGeneration(commit.generation())) {
             return Errors.ILLEGAL_GENERATION;
         }
         if (!commit.transactional() && state == ClassicState.COMPLETING_REBALANCE) {

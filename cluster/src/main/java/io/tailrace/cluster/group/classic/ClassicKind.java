@@ -85,7 +85,7 @@ public final class ClassicKind implements GroupKind {
         return switch (request) {
             case KafkaRequest it -> it.isClassic();
             case AdminRequest.Describe it -> it.type() == GroupType.CLASSIC;
-            default -> request instanceof MemberDisconnected;
+            default -> request instanceof MemberDisconnected || request instanceof AdminRequest.TakeOver;
         };
     }
 
@@ -94,6 +94,8 @@ public final class ClassicKind implements GroupKind {
         switch (request) {
             case KafkaRequest it -> decide(it, ticket, turn);
             case AdminRequest.Describe it -> turn.reply(ticket, new KafkaResponse(describe(it.groupId())));
+            case AdminRequest.TakeOver it ->
+                turn.reply(ticket, new AdminRequest.Done(handover.takeOver(it, turn), null));
             case MemberDisconnected it -> {
                 disconnected(it, turn);
                 turn.replyNow(ticket, new AdminRequest.Done(Errors.NONE, null));
@@ -134,6 +136,9 @@ public final class ClassicKind implements GroupKind {
             return;
         }
         if (existing instanceof ClassicGroup group) {
+            if (join.memberId().isEmpty()) {
+                handover.dropStrangers(group, turn);
+            }
             joins.join(group, join, client, ticket, turn);
             return;
         }
@@ -174,7 +179,7 @@ public final class ClassicKind implements GroupKind {
         if (identity != Errors.NONE) {
             return identity;
         }
-        if (sync.generationId() != group.generation()) {
+        if (!group.acceptsGeneration(sync.generationId())) {
             return Errors.ILLEGAL_GENERATION;
         }
         boolean consistent = (sync.protocolType() == null || sync.protocolType().equals(group.protocolType()))
@@ -217,7 +222,7 @@ public final class ClassicKind implements GroupKind {
         if (identity != Errors.NONE) {
             return identity;
         }
-        if (request.generationId() != group.generation()) {
+        if (!group.acceptsGeneration(request.generationId())) {
             return Errors.ILLEGAL_GENERATION;
         }
         return switch (group.state()) {

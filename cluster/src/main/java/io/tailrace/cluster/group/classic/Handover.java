@@ -2,6 +2,7 @@
 package io.tailrace.cluster.group.classic;
 
 import io.tailrace.cluster.coordinator.Turn;
+import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
@@ -9,6 +10,8 @@ import io.tailrace.cluster.group.GroupRules;
 import io.tailrace.cluster.group.GroupTable;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -19,6 +22,11 @@ import org.apache.kafka.common.protocol.Errors;
 public final class Handover {
 
     private static final String CONSUMER = "consumer";
+
+    /** The defaults of Kafka's clients, for members from another cluster. No response names their own values. */
+    private static final int SESSION_TIMEOUT_MS = 45_000;
+
+    private static final int REBALANCE_TIMEOUT_MS = 300_000;
 
     private final GroupRules rules;
     private final GroupTable groups;
@@ -95,6 +103,47 @@ public final class Handover {
             rebalances.keepAlive(group, member.memberId(), turn);
         }
         if (rebalance) {
+            rebalances.rebalance(group, turn);
+        }
+    }
+
+    /** The members keep their ids and partitions, so their commits count, and they read nothing twice. */
+    Errors takeOver(AdminRequest.TakeOver request, Turn<GroupAnswer, GroupFollowUp> turn) {
+        DescribedGroup original = request.original();
+        ClassicGroup group = groups.find(request.groupId(), ClassicGroup.class)
+                .orElseGet(() -> new ClassicGroup(request.groupId(), kind, groups.journal()));
+        Group existing = groups.get(request.groupId());
+        if (original.members().isEmpty() || (existing != null && existing.type() != GroupType.CLASSIC)) {
+            return Errors.INCONSISTENT_GROUP_PROTOCOL;
+        }
+        if (group.state() != ClassicState.EMPTY) {
+            return Errors.NON_EMPTY_GROUP;
+        }
+        if (!hasRoomFor(original.members().size())) {
+            return Errors.GROUP_MAX_SIZE_REACHED;
+        }
+        List<Roster.Member> members = original.members().stream()
+                .map(it -> new Roster.Member(
+                        it.memberId(),
+                        it.groupInstanceId(),
+                        it.clientId(),
+                        it.clientHost(),
+                        List.of(new ClassicProtocol(original.protocolData(), it.memberMetadata())),
+                        SESSION_TIMEOUT_MS,
+                        REBALANCE_TIMEOUT_MS,
+                        it.memberAssignment()))
+                .toList();
+        group.takeOver(members, original.protocolType(), turn.nowMs());
+        groups.put(group);
+        turn.persist(ClassicSnapshot.record(group, turn.nowMs()));
+        members.forEach(member -> rebalances.keepAlive(group, member.memberId(), turn));
+        return Errors.NONE;
+    }
+
+    /** A new member comes before all members from another cluster: the clients were restarted. It must not wait for the old sessions to end. */
+    void dropStrangers(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        if (group.lacksGeneration() && group.state() == ClassicState.STABLE) {
+            List.copyOf(group.members()).forEach(member -> rebalances.forget(group, member, turn));
             rebalances.rebalance(group, turn);
         }
     }

@@ -127,8 +127,8 @@ record Joins(GroupRules rules, Rebalances rebalances) {
                 switch (group.state()) {
                     case COMPLETING_REBALANCE -> unchanged;
                     // The leader starts a rebalance by joining again, because it knows of changes such as new
-                    // partitions.
-                    case STABLE -> unchanged && !leader;
+                    // partitions. Any member from another cluster may be the leader.
+                    case STABLE -> unchanged && !leader && group.leader() != null;
                     case EMPTY, PREPARING_REBALANCE -> false;
                 };
         rebalances.keepAlive(group, join.memberId(), turn);

@@ -14,12 +14,15 @@ import static io.tailrace.cluster.group.classic.Members.stableWithOne;
 import static io.tailrace.cluster.group.classic.Members.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupRules;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.MemberDisconnected;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -66,6 +69,62 @@ final class ClassicKindTest {
         harness.stepClock(3_600_000);
         assertThat(harness.call(beat(member, 1), HeartbeatResponseData.class).errorCode())
                 .isEqualTo(Errors.NONE.code());
+    }
+
+    @Test
+    void membersFromAnotherClusterContinueInTheirGeneration() {
+        takeOver();
+        assertThat(harness.call(beat("unknown", 3), HeartbeatResponseData.class).errorCode())
+                .isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
+        GroupHarness next = harness.successor();
+        assertThat(next.call(beat("a", 17), HeartbeatResponseData.class).errorCode())
+                .isZero();
+        assertThat(next.call(beat("b", 16), HeartbeatResponseData.class).errorCode())
+                .isEqualTo(Errors.ILLEGAL_GENERATION.code());
+        assertThat(next.call(sync("b", 17, Map.of()), SyncGroupResponseData.class)
+                        .assignment())
+                .isEqualTo(bytes("b"));
+
+        long rejoined = next.send(join("b", "x"));
+        assertThat(next.call(beat("a", 17), HeartbeatResponseData.class).errorCode())
+                .as("b may be the leader")
+                .isEqualTo(Errors.REBALANCE_IN_PROGRESS.code());
+        next.send(join("a", "x"));
+        assertThat(next.response(rejoined, JoinGroupResponseData.class).generationId())
+                .isEqualTo(18);
+    }
+
+    @Test
+    void restartedClientsDoNotWaitForMembersFromAnotherCluster() {
+        takeOver();
+        long joined = harness.send(join("", "2"));
+        harness.advance(3_000);
+        assertThat(harness.response(joined, JoinGroupResponseData.class).members())
+                .hasSize(1);
+    }
+
+    @Test
+    void membersFromAnotherClusterExpire() {
+        takeOver();
+        harness.advance(45_001);
+        assertThat(group(harness).isEmpty()).isTrue();
+    }
+
+    /** The first attempt meets a member of this cluster. */
+    private void takeOver() {
+        DescribedGroup original =
+                new DescribedGroup().setProtocolType("consumer").setProtocolData("range");
+        List.of("a", "b").forEach(id -> original.members()
+                .add(new DescribedGroupMember()
+                        .setMemberId(id)
+                        .setMemberMetadata(bytes("range"))
+                        .setMemberAssignment(bytes(id))));
+        String member = stableWithOne(harness);
+        harness.send(new AdminRequest.TakeOver(GROUP, original));
+        assertThat(group(harness).members()).hasSize(1);
+        harness.call(leave(member), LeaveGroupResponseData.class);
+        harness.send(new AdminRequest.TakeOver(GROUP, original));
+        assertThat(group(harness).members()).hasSize(2);
     }
 
     private static KafkaRequest modernJoin(String uniqueText) {

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.config;
 
-import java.util.HashMap;
-import java.util.Objects;
-import java.util.Collection;
 import io.tailrace.broker.api.Permissions;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.Authorizer;
@@ -11,8 +8,11 @@ import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.metadata.Outcome;
 import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;

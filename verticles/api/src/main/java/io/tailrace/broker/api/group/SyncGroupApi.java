@@ -2,25 +2,50 @@
 package io.tailrace.broker.api.group;
 
 import io.tailrace.broker.group.GroupCoordinators;
+import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
+import io.tailrace.cluster.group.AdminRequest;
 import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * SyncGroup, key 14, versions 0 to 5.
  *
  * <p>Answered when the leader's assignment is durable. Static members from version 3 on; from version 5 on the member says which protocol it
  * means, and one that says none is INCONSISTENT_GROUP_PROTOCOL.
+ *
+ * <p>From a node, the request carries the members that a group has at the source of a mirror ({@link #takeOver}).
  */
 public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) implements KafkaApi<SyncGroupRequestData> {
+
+    /** Of the request that {@link #takeOver} makes, and of the description in it. */
+    public static final short TAKE_OVER_VERSION = 5;
+
+    /** The request by which a node gives an empty group these members. Earlier releases reject it with UNKNOWN_MEMBER_ID. */
+    public static SyncGroupRequestData takeOver(DescribedGroup original) {
+        return new SyncGroupRequestData()
+                .setGroupId(original.groupId())
+                .setProtocolType(original.protocolType())
+                .setProtocolName(original.protocolData())
+                .setAssignments(List.of(new SyncGroupRequestAssignment()
+                        .setAssignment(Utils.toArray(MessageUtil.toByteBufferAccessor(original, TAKE_OVER_VERSION)
+                                .buffer()))));
+    }
 
     @Override
     public ApiKeys key() {
@@ -37,6 +62,14 @@ public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) impl
                         : request.groupId().isEmpty() ? Errors.INVALID_GROUP_ID : Errors.NONE;
         if (refusal != Errors.NONE) {
             return Future.succeededFuture(refused(refusal));
+        }
+        if (NodeApis.NODE.getPrincipalType().equals(context.principal().getPrincipalType())
+                && request.memberId().isEmpty()) {
+            ByteBuffer bytes = ByteBuffer.wrap(request.assignments().getFirst().assignment());
+            DescribedGroup original = new DescribedGroup(new ByteBufferAccessor(bytes), TAKE_OVER_VERSION);
+            return groups.ask(new AdminRequest.TakeOver(request.groupId(), original))
+                    .map(reply ->
+                            refused(reply.map(AdminRequest.Done.class, AdminRequest.Done::error, error -> error)));
         }
         return groups.ask(context, request.groupId(), request)
                 .map(reply -> reply.response(SyncGroupResponseData.class, SyncGroupApi::refusedBy));
