@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.EndTxnResponseData;
@@ -97,7 +98,9 @@ enum Api {
             69, 0, ConsumerGroupDescribeResponseData::new, ConsumerGroupDescribeResponseData::throttleTimeMs),
     SHARE_GROUP_HEARTBEAT(76, 0, ShareGroupHeartbeatResponseData::new, ShareGroupHeartbeatResponseData::throttleTimeMs),
     SHARE_FETCH(78, 0, ShareFetchResponseData::new, ShareFetchResponseData::throttleTimeMs),
-    SHARE_ACKNOWLEDGE(79, 0, ShareAcknowledgeResponseData::new, ShareAcknowledgeResponseData::throttleTimeMs);
+    SHARE_ACKNOWLEDGE(79, 0, ShareAcknowledgeResponseData::new, ShareAcknowledgeResponseData::throttleTimeMs),
+    DESCRIBE_SHARE_GROUP_OFFSETS(
+            90, 0, DescribeShareGroupOffsetsResponseData::new, DescribeShareGroupOffsetsResponseData::throttleTimeMs);
 
     private static final int NEVER = Short.MAX_VALUE;
     private static final Api[] BY_KEY = byKey();

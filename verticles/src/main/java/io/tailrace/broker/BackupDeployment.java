@@ -1,13 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.protocol.BackupProtocol;
-import io.tailrace.cluster.metadata.Outcome;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.backup.BackupPorts;
@@ -18,11 +11,18 @@ import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.metrics.BackupMeters;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.transaction.MarkerGate;
+import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.protocol.BackupProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Puts the backup of a node together. Without {@code backup.to} it starts nothing. */
 final class BackupDeployment implements CommandConfigsApi.Resource {
@@ -69,15 +69,18 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
 
     @Override
     public Future<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request, boolean isFromNode) {
-        Map<String, String> rows = verticle.map(it -> it.status().rows(System.currentTimeMillis())).orElse(Map.of());
+        Map<String, String> rows =
+                verticle.map(it -> it.status().rows(System.currentTimeMillis())).orElse(Map.of());
         return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
     }
 
     /** Begins to restore the topic that the resource names. */
     @Override
-    public Future<IncrementalAlterConfigsResponseData> command(IncrementalAlterConfigsRequestData request, boolean isFromNode) {
+    public Future<IncrementalAlterConfigsResponseData> command(
+            IncrementalAlterConfigsRequestData request, boolean isFromNode) {
         var topic = request.resources().iterator().next();
-        return verticle.map(it -> it.restoreTopic(topic.resourceName(), CommandConfigsApi.arguments(topic), request.validateOnly()))
+        return verticle.map(it -> it.restoreTopic(
+                        topic.resourceName(), CommandConfigsApi.arguments(topic), request.validateOnly()))
                 .orElseGet(() -> Future.failedFuture("this node has no backup.to"))
                 .map(report -> new Outcome(Errors.NONE, report))
                 .otherwise(failure -> Outcome.refused(Errors.INVALID_REQUEST, String.valueOf(failure.getMessage())))

@@ -15,8 +15,8 @@ import io.tailrace.broker.api.access.SaslHandshakeApi;
 import io.tailrace.broker.api.cluster.AdminApis;
 import io.tailrace.broker.api.cluster.AlterReplicaLogDirsApi;
 import io.tailrace.broker.api.cluster.DescribeLogDirsApi;
-import io.tailrace.broker.api.config.LogbackLevels;
 import io.tailrace.broker.api.config.CommandConfigsApi;
+import io.tailrace.broker.api.config.LogbackLevels;
 import io.tailrace.broker.api.fetch.FetchApi;
 import io.tailrace.broker.api.fetch.FetchSessions;
 import io.tailrace.broker.api.fetch.ListOffsetsApi;
@@ -148,7 +148,13 @@ final class BrokerApis {
         apis.addAll(tokens(gatekeeper.delegationTokens(), authorizer));
         apis.add(new GetTelemetrySubscriptionsApi(view));
         apis.add(new PushTelemetryApi(view, metrics.clients()));
-        OwnCluster own = new OwnCluster(metadata.properties(), view, metadata.controller(), nodes, topics);
+        OwnCluster own = new OwnCluster(
+                metadata.properties(),
+                view,
+                metadata.controller(),
+                nodes,
+                topics,
+                config.cluster().secret());
         NodeMirror mirror = NodeMirror.start(vertx, bus, own, metrics.registry());
         apis.replaceAll(api -> CommandConfigsApi.around(api, mirror, authorizer));
         apis.replaceAll(api -> CommandConfigsApi.around(api, backup, authorizer));

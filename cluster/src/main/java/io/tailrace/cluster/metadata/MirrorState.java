@@ -23,8 +23,11 @@ public record MirrorState(String source, long switchedAt) {
     /** Holds the settings of the cluster's mirror. No request of Kafka's protocol can name it, because a node's name is a number. */
     public static final ConfigTarget SETTINGS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror");
 
-    /** Nodes that can mirror report level 1 of this feature. It is never finalized. */
+    /** Nodes that can mirror report level 1 or more of this feature. It is never finalized. */
     public static final String FEATURE = "mirror.version";
+
+    /** The level of {@link #FEATURE} from which on a node can read an encrypted login among the settings. */
+    public static final short SEALED_LOGINS = 2;
 
     /** How the source begins while a topic is restored from a backup. Such a topic is no business of the mirror. */
     public static final String BACKUP = "backup:";

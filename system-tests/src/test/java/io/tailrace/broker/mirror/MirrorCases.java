@@ -2,9 +2,9 @@
 package io.tailrace.broker.mirror;
 
 import static io.tailrace.broker.mirror.MirrorClients.eventually;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.BrokerFixture;
 import io.tailrace.broker.FreePorts;
@@ -12,13 +12,13 @@ import io.tailrace.broker.access.Certificates;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.io.InputStream;
 import java.net.URI;
-import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -30,7 +30,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -38,7 +37,6 @@ import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -58,18 +56,19 @@ abstract class MirrorCases {
     private static final String PASSWORD = "s3cret-of-the-source";
     private static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-    private Path dir;
+    Path dir;
     private Path identity;
     private int securePort;
+    private int plainLoginPort;
     private AutoCloseable sourceBroker;
     private BrokerFixture node;
-    private MirrorClients source;
-    private MirrorClients target;
+    MirrorClients source;
+    MirrorClients target;
 
     /**
      * Starts the source with its records in {@code dir/data}.
      *
-     * @param listeners a plain one on {@code port}, and one with TLS and logins
+     * @param listeners a plain one on {@code port}, one with TLS and SCRAM, and one with PLAIN
      */
     abstract AutoCloseable startSource(Path dir, int port, String listeners, String... settings) throws Exception;
 
@@ -79,10 +78,16 @@ abstract class MirrorCases {
         identity = new Certificates(dir).identity("source");
         int port = FreePorts.one();
         securePort = FreePorts.one();
+        plainLoginPort = FreePorts.one();
         sourceBroker = startSource(
                 dir.resolve("source"),
                 port,
-                "PLAINTEXT://127.0.0.1:" + port + ",SASL_SSL://127.0.0.1:" + securePort,
+                "PLAINTEXT://127.0.0.1:" + port + ",SASL_SSL://127.0.0.1:" + securePort + ",SASL_PLAINTEXT://127.0.0.1:"
+                        + plainLoginPort,
+                "listener.name.sasl_plaintext.sasl.enabled.mechanisms",
+                "PLAIN",
+                "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+                "org.apache.kafka.common.security.plain.PlainLoginModule required user_mover=\"" + PASSWORD + "\";",
                 "ssl.keystore.type",
                 "PKCS12",
                 "ssl.keystore.location",
@@ -101,6 +106,8 @@ abstract class MirrorCases {
                 "100");
         node = BrokerFixture.startToRestart(
                 dir.resolve("target"),
+                "cluster.secret",
+                "the secret of the new cluster",
                 "authorizer.class.name",
                 AUTHORIZER,
                 "super.users",
@@ -125,16 +132,16 @@ abstract class MirrorCases {
     }
 
     /** Also makes the mirror look at the source at once. */
-    private String mirror(String topics) {
+    String mirror(String topics) {
         return target.mirror(source.address, "--topics", topics);
     }
 
-    private String switchOver(String topic) {
+    String switchOver(String topic) {
         target.awaitCopy(topic);
         return target.mirror("switch", topic, "--quiet-ms", "1");
     }
 
-    private void assertSameBatches(TopicPartition partition) throws Exception {
+    void assertSameBatches(TopicPartition partition) throws Exception {
         long start = source.start(partition);
         eventually(() -> assertThat(MirrorClients.batches(dir.resolve("target"), partition, start))
                 .isNotEmpty()
@@ -338,6 +345,61 @@ abstract class MirrorCases {
     }
 
     @Test
+    void logsInWithPlainAndStoresTheLoginEncrypted() throws Exception {
+        source.write(source.topic("plain", 1), "v", 3);
+        String address = "127.0.0.1:" + plainLoginPort;
+        assertThat(target.rejected(address, "--source-login", "mover:wrong")).contains("Cannot use the source");
+        assertThat(target.mirror(address, "--topics", "plain", "--source-login", "mover:" + PASSWORD))
+                .doesNotContain("unencrypted");
+        target.awaitCopy("plain");
+        StringBuilder stored = new StringBuilder();
+        try (Stream<Path> files = Files.walk(dir.resolve("target"))) {
+            for (Path file : files.filter(
+                            it -> Files.isRegularFile(it) && it.toString().contains("metadata"))
+                    .toList()) {
+                stored.append(Files.readString(file, ISO_8859_1));
+            }
+        }
+        assertThat(List.of(address, PASSWORD))
+                .filteredOn(text -> stored.indexOf(text) >= 0)
+                .containsExactly(address);
+    }
+
+    @Test
+    void rejectsTheSwitchOfACopyThatMissedTombstones() throws Exception {
+        TopicPartition partition = source.topic(
+                "buried",
+                1,
+                "cleanup.policy",
+                "compact",
+                "segment.ms",
+                "1",
+                "min.cleanable.dirty.ratio",
+                "0",
+                "delete.retention.ms",
+                "1");
+        source.write(partition, "v", 2);
+        mirror("buried");
+        target.awaitCopy("buried");
+        target.mirror("stop");
+        try (KafkaProducer<String, String> producer = source.producer()) {
+            producer.send(new ProducerRecord<>("buried", "key1", null)).get();
+            eventually(() -> {
+                MirrorClients.write(producer, partition, "roll", 1);
+                assertThat(source.read(partition)).doesNotContain("1=v1", "2=null");
+            });
+        }
+        mirror("buried");
+        eventually(() -> assertThat(target.mirror("status")).contains("may lack tombstones"));
+        assertThat(target.rejected("switch", "--quiet-ms", "1")).contains("buried: The copy lagged");
+        assertThat(target.end(partition)).isEqualTo(2);
+        target.admin.deleteTopics(List.of("buried")).all().get();
+        mirror("buried");
+        switchOver("buried");
+        assertThat(target.read(partition)).isNotEmpty().doesNotContain("1=v1");
+    }
+
+    @Test
     void rejectsMistakesAndNamesTheCause() throws Exception {
         assertThat(target.rejected(target.address)).contains("this cluster's id");
         assertThat(target.rejected(source.address, "--topics", "*")).contains("no regular expression");
@@ -346,64 +408,6 @@ abstract class MirrorCases {
         assertThat(target.rejected("swich")).contains("did you mean switch");
         assertThat(target.rejected("switch", "unknown")).contains("not mirrored: unknown");
         assertThat(target.mirror()).startsWith("No mirror runs");
-    }
-
-    @Test
-    void producersWaitForTheSwitchAndGetIdsOfTheirOwn() throws Exception {
-        TopicPartition partition = source.topic("early", 1);
-        source.write(partition, "old", 1_000);
-        mirror("early");
-        target.awaitCopy("early");
-        try (KafkaProducer<String, String> once = target.producer("retries", "0", "enable.idempotence", "false");
-                KafkaProducer<String, String> patient = target.producer()) {
-            assertThatThrownBy(() ->
-                            once.send(new ProducerRecord<>("early", "lost")).get())
-                    .cause()
-                    .isInstanceOf(RetriableException.class)
-                    .hasMessageContaining("tailrace mirror switch");
-            var waiting = patient.send(new ProducerRecord<>("early", "waited"));
-            assertThat(switchOver("early")).startsWith("Switched 1 topic (early)");
-            assertThat(waiting.get().offset()).isEqualTo(1_000);
-        }
-        target.write(partition, "new", 1_000);
-        assertThat(target.read(partition)).hasSize(2_001).endsWith("2000=new999");
-        List<ByteBuffer> batches = MirrorClients.batches(dir.resolve("target"), partition, 0);
-        RecordBatchView first = new RecordBatchView().at(batches.getFirst(), 0);
-        RecordBatchView last = new RecordBatchView().at(batches.getLast(), 0);
-        assertThat(last.partitionLeaderEpoch()).isGreaterThan(first.partitionLeaderEpoch());
-        assertThat(last.producerId()).isGreaterThan(first.producerId() + 1_000_000_000);
-
-        source.write(partition, "forgotten", 1);
-        eventually(() -> assertThat(mirror("early")).contains("not here, in switched topics: early"));
-        assertThat(target.end(partition)).isEqualTo(2_001);
-    }
-
-    @Test
-    void aGroupContinuesAtItsRecordAndOneThatHasMovedKeepsItsOffset() throws Exception {
-        TopicPartition partition = source.topic("grouped", 1);
-        source.write(partition, "v", 100);
-        source.commit("moved", partition, 10);
-        eventually(() -> {
-            mirror("grouped");
-            assertThat(target.committed("moved")).isEqualTo(source.committed("moved"));
-        });
-        target.commit("moved", partition, 90);
-        try (KafkaConsumer<String, String> consumer =
-                source.consumer("group.id", "staying", "auto.offset.reset", "earliest", "max.poll.records", "1")) {
-            consumer.assign(List.of(partition));
-            consumer.seek(partition, 41);
-            assertThat(consumer.poll(MirrorClients.PATIENCE)).hasSize(1);
-            consumer.commitSync();
-        }
-        assertThat(switchOver("grouped")).contains("offsets of 2 groups", "keep these offsets: moved");
-        assertThat(target.committed("moved").get(partition).offset()).isEqualTo(90);
-        assertThat(target.committed("staying")).isEqualTo(source.committed("staying"));
-        try (KafkaConsumer<String, String> consumer =
-                target.consumer("group.id", "staying", "auto.offset.reset", "none")) {
-            consumer.subscribe(List.of("grouped"));
-            assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
-                    .isEqualTo("v42");
-        }
     }
 
     @Test
@@ -426,45 +430,6 @@ abstract class MirrorCases {
     }
 
     @Test
-    void theSwitchAbortsOpenTransactionsAndItsDryRunDoesNot() throws Exception {
-        TopicPartition partition = source.topic("open", 1);
-        mirror("open");
-        try (KafkaProducer<String, String> producer =
-                source.producer("transactional.id", "left-open", "transaction.timeout.ms", "600000")) {
-            producer.initTransactions();
-            producer.beginTransaction();
-            MirrorClients.write(producer, partition, "open", 3);
-            source.write(partition, "plain", 1);
-            target.awaitCopy("open");
-            assertThat(target.mirror("switch", "--dry-run", "--quiet-ms", "1"))
-                    .contains("would take over 1 topic", "would abort the open transactions of: left-open");
-            assertThat(source.end(partition)).isEqualTo(4);
-            assertThat(target.mirror("switch", "--quiet-ms", "1"))
-                    .contains("Aborted the open transactions of: left-open");
-            assertThatThrownBy(producer::commitTransaction).isInstanceOf(KafkaException.class);
-        }
-        assertThat(target.read(partition)).containsExactly("3=plain0");
-        assertSameBatches(partition);
-    }
-
-    @Test
-    void findsProducersThatStillWrite() throws Exception {
-        TopicPartition partition = source.topic("busy", 1);
-        mirror("busy");
-        try (KafkaProducer<String, String> producer = source.producer()) {
-            eventually(() -> {
-                CompletableFuture<String> report =
-                        CompletableFuture.supplyAsync(() -> target.mirror("switch", "--dry-run", "--quiet-ms", "200"));
-                while (!report.isDone()) {
-                    MirrorClients.write(producer, partition, "v", 1);
-                }
-                assertThat(report.get())
-                        .contains("It would fail now. Producers still write at the source; stop them first: busy.");
-            });
-        }
-    }
-
-    @Test
     void continuesAfterARestartAndAfterAStop() throws Exception {
         TopicPartition partition = source.topic("resumed", 1);
         source.write(partition, "a", 10);
@@ -482,24 +447,6 @@ abstract class MirrorCases {
         target.mirror("stop", "--delete");
         assertThat(target.admin.listTopics().names().get()).doesNotContain("resumed");
         assertThat(source.read(partition)).hasSize(30);
-    }
-
-    @Test
-    void aForcedSwitchAbortsOpenTransactionsHere() throws Exception {
-        TopicPartition partition = source.topic("forced", 1);
-        mirror("forced");
-        try (KafkaProducer<String, String> producer =
-                source.producer("transactional.id", "forced", "transaction.timeout.ms", "600000")) {
-            producer.initTransactions();
-            producer.beginTransaction();
-            MirrorClients.write(producer, partition, "open", 3);
-            target.awaitCopy("forced");
-            target.mirror("stop");
-            producer.abortTransaction();
-        }
-        assertThat(target.mirror("switch", "--force")).contains("without the source");
-        target.write(partition, "here", 1);
-        assertThat(target.read(partition)).containsExactly("4=here0");
     }
 
     @Test

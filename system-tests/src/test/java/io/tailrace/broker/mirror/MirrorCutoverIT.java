@@ -3,10 +3,9 @@ package io.tailrace.broker.mirror;
 
 import static io.tailrace.broker.mirror.MirrorClients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.ClusterProcesses;
-import io.tailrace.broker.FreePorts;
-import io.tailrace.broker.conversation.KafkaProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,25 +17,26 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.consumer.CommitFailedException;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Switches from Apache Kafka to three nodes while a stock producer and a group run. They keep their address, and are not restarted. Prints the pauses: {@code
+ * Switches from Apache Kafka to three nodes while producers and groups of Java and librdkafka, and Kafka Streams, run. They keep their address, and are not restarted. Prints the pauses: {@code
  * -Dtailrace.cutovers=20 -Dtailrace.quiet.ms=200}.
  */
 @Tag("kafka-peer")
+@Timeout(1200)
 final class MirrorCutoverIT {
     private static final int CUTOVERS = Integer.getInteger("tailrace.cutovers", 3);
     private static final String QUIET_MS = System.getProperty("tailrace.quiet.ms", "200");
@@ -49,23 +49,18 @@ final class MirrorCutoverIT {
 
     @Test
     void runningClientsLoseAndRepeatNothing() throws Exception {
-        int direct = FreePorts.inARow(3);
+        assumeTrue(
+                Stream.of(KafkaCluster.JARS.toFile().list()).anyMatch(it -> it.startsWith("kafka-streams")),
+                "the profile has no jar of Kafka Streams");
         try (OldAddress old = new OldAddress();
-                KafkaProcess kafka = KafkaProcess.start(
-                        dir.resolve("kafka"),
-                        direct,
-                        direct + 1,
-                        "listeners",
-                        "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d,CLIENTS://127.0.0.1:%d"
-                                .formatted(direct, direct + 1, direct + 2),
-                        "advertised.listeners",
-                        "PLAINTEXT://127.0.0.1:" + direct + ",CLIENTS://" + old.address(),
-                        "listener.security.protocol.map",
-                        "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENTS:PLAINTEXT");
+                KafkaCluster kafka = new KafkaCluster(dir.resolve("kafka"), 1);
                 ClusterProcesses nodes = new ClusterProcesses(dir, 3);
-                MirrorClients source = new MirrorClients("127.0.0.1:" + kafka.port());
+                MirrorClients source = new MirrorClients(kafka.bootstrap());
                 MirrorClients target = new MirrorClients(nodes.bootstrap());
+                ClientProgram librdkafka = ClientProgram.librdkafka(dir);
+                ClientProgram streams = ClientProgram.streams(dir);
                 ExecutorService threads = Executors.newCachedThreadPool()) {
+            kafka.start("advertised.listeners=PLAINTEXT://" + kafka.address(1) + ",CLIENTS://" + old.address());
             for (int node = 1; node <= 3; node++) {
                 nodes.start(node, "group.initial.rebalance.delay.ms", "0");
             }
@@ -73,43 +68,82 @@ final class MirrorCutoverIT {
                     assertThat(target.admin.describeCluster().nodes().get()).hasSize(3));
             for (int round = 0; round < CUTOVERS; round++) {
                 String topic = "load-" + round;
-                source.topic(topic, PARTITIONS);
-                nodes.eventually(() -> target.mirror(source.address));
+                String guarantee = round % 2 == 0 ? "at_least_once" : "exactly_once_v2";
+                for (String suffix : List.of("", "-c", "-counts")) {
+                    source.topic(topic + suffix, PARTITIONS);
+                }
                 old.cut();
-                old.leadTo(direct + 2);
+                old.leadTo(kafka.clientsPort(1));
+                librdkafka.ask("start " + old.address() + " " + topic + "-c");
+                streams.ask("start " + old.address() + " " + topic + " " + guarantee);
                 Traffic traffic = new Traffic(topic, old.address());
                 Future<?> writing = threads.submit(traffic::write);
                 Future<?> reading = threads.submit(traffic::read);
+                long commandMs;
                 try {
+                    streams.awaitMore(RECORDS_PER_SIDE);
+                    librdkafka.awaitSeen(RECORDS_PER_SIDE);
+                    nodes.eventually(() -> target.mirror(source.address, "--topics", topic + "(-.*)?"));
                     traffic.awaitMore();
                     old.cut();
                     long cutNs = System.nanoTime();
-                    eventually(() -> target.mirror("switch", topic, "--quiet-ms", QUIET_MS));
-                    long commandMs = (System.nanoTime() - cutNs) / 1_000_000;
+                    eventually(() -> target.mirror("switch", "--quiet-ms", QUIET_MS));
+                    commandMs = (System.nanoTime() - cutNs) / 1_000_000;
                     old.leadTo(Integer.parseInt(nodes.address(1).split(":")[1]));
+                    int before = traffic.sent;
                     traffic.awaitMore();
+                    librdkafka.awaitMore(RECORDS_PER_SIDE);
+                    streams.awaitSeen(before + RECORDS_PER_SIDE);
                     traffic.writes = false;
                     writing.get();
                     eventually(() -> assertThat(traffic.seen).hasSize(traffic.sent));
-                    System.out.printf(
-                            "cutover %d: command %d ms, producer paused %d ms, consumer paused %d ms, %d records, %d uncommitted ones read again%n",
-                            round,
-                            commandMs,
-                            traffic.acknowledged.longestMs(),
-                            traffic.polled.longestMs(),
-                            traffic.sent,
-                            traffic.repeated);
                 } finally {
                     traffic.writes = false;
                     traffic.reads = false;
                 }
                 reading.get();
-                assertThat(traffic.repeated)
-                        .as("only the last poll lacks its commit")
-                        .isLessThanOrEqualTo(RECORDS_PER_POLL);
+                streams.awaitSeen(traffic.sent);
+                String streamsMs = streams.ask("stop");
+                // Sent, read, read again, and the pauses of producer and consumer.
+                List<Integer> python = Stream.of(librdkafka.ask("stop").split(" "))
+                        .map(Integer::valueOf)
+                        .toList();
+                System.out.printf(
+                        "cutover %d: command %d ms; pauses of producer and consumer in ms: Java %d %d, librdkafka %d %d; Streams %s %s; records: %d %d%n",
+                        round,
+                        commandMs,
+                        traffic.acknowledged.longestMs(),
+                        traffic.polled.longestMs(),
+                        python.get(3),
+                        python.get(4),
+                        guarantee,
+                        streamsMs,
+                        traffic.sent,
+                        python.get(0));
+                assertThat(traffic.repeated).as("read again by Java").isZero();
+                assertThat(python)
+                        .as("sent, read and read again by librdkafka")
+                        .startsWith(python.get(0), python.get(0), 0);
                 assertComplete(topic, traffic.sent, source, target);
+                assertComplete(topic + "-c", python.get(0), source, target);
+                assertCounted(topic, traffic.sent, target);
             }
         }
+    }
+
+    /** Each partition has one key. Its counts rise by one, from 1 to the number of its records. */
+    private static void assertCounted(String topic, int sent, MirrorClients target) {
+        List<Integer> counts = IntStream.range(0, PARTITIONS)
+                .mapToObj(index -> target.read(new TopicPartition(topic + "-counts", index)))
+                .flatMap(List::stream)
+                .map(record -> Integer.valueOf(record.split("=")[1]))
+                .sorted()
+                .toList();
+        assertThat(counts)
+                .as("the output of Streams")
+                .isEqualTo(IntStream.range(0, sent)
+                        .mapToObj(it -> it / PARTITIONS + 1)
+                        .toList());
     }
 
     private static void assertComplete(String topic, int sent, MirrorClients source, MirrorClients target) {
@@ -162,16 +196,29 @@ final class MirrorCutoverIT {
             eventually(() -> assertThat(seen.size()).isGreaterThanOrEqualTo(wanted));
         }
 
+        /** A new producer writes the last records. */
         void write() {
-            try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                    Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer())) {
+            try (KafkaProducer<String, String> producer = producer()) {
                 for (int number = 0; writes; sent = ++number) {
-                    var unused = producer.send(
-                            new ProducerRecord<>(topic, number % PARTITIONS, null, Integer.toString(number)),
-                            (stored, failure) -> acknowledged.event());
+                    var unused = producer.send(record(number), (stored, failure) -> acknowledged.event());
                     LockSupport.parkNanos(1_000_000);
                 }
             }
+            try (KafkaProducer<String, String> producer = producer()) {
+                for (int number = sent, end = number + RECORDS_PER_SIDE; number < end; sent = ++number) {
+                    var unused = producer.send(record(number));
+                }
+            }
+        }
+
+        private KafkaProducer<String, String> producer() {
+            return new KafkaProducer<>(
+                    Map.of("bootstrap.servers", address), new StringSerializer(), new StringSerializer());
+        }
+
+        private ProducerRecord<String, String> record(int number) {
+            return new ProducerRecord<>(
+                    topic, number % PARTITIONS, "key" + number % PARTITIONS, Integer.toString(number));
         }
 
         void read() {
@@ -198,17 +245,9 @@ final class MirrorCutoverIT {
                     repeated = again;
                     if (!records.isEmpty()) {
                         polled.event();
-                        commit(consumer);
+                        consumer.commitSync();
                     }
                 }
-            }
-        }
-
-        private static void commit(KafkaConsumer<String, String> consumer) {
-            try {
-                consumer.commitSync();
-            } catch (CommitFailedException | RebalanceInProgressException unknownMember) {
-                // The new cluster does not know the member, which joins with the next poll.
             }
         }
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The source is another node. */
-final class MirrorIT extends MirrorCases {
+final class MirrorIT extends SwitchCases {
     @Test
     void needsTheRightToAlterRulesToo(@TempDir Path dir) throws Exception {
         String[] open = {

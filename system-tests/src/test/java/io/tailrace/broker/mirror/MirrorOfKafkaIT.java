@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 
 /** The source is Apache Kafka. */
 @Tag("kafka-peer")
-final class MirrorOfKafkaIT extends MirrorCases {
+final class MirrorOfKafkaIT extends SwitchCases {
     @Override
     AutoCloseable startSource(Path dir, int port, String listeners, String... settings) throws Exception {
         int controller = FreePorts.one();
@@ -18,7 +18,7 @@ final class MirrorOfKafkaIT extends MirrorCases {
                 "listeners",
                 listeners + ",CONTROLLER://127.0.0.1:" + controller,
                 "listener.security.protocol.map",
-                "PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT",
+                "PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
                 "listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config",
                 scram,
                 "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config",

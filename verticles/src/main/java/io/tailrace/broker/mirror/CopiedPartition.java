@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** How far one partition is copied, in one leader epoch of this node. It is either fetched, or waits for {@link RecordCopier} to locate it. */
 final class CopiedPartition {
+    static final String MISSED_TOMBSTONES =
+            "The copy lagged for longer than delete.retention.ms, and may lack tombstones."
+                    + " Delete it, and the mirror copies it again. If that takes too long, raise the setting at the source first.";
+
     final TopicImage topic;
     final PartitionKey key;
 
@@ -51,12 +55,19 @@ final class CopiedPartition {
     /** Orders the fetch: partitions that got records last come last. */
     long servedAt;
 
+    /** When the log was last empty or had all of the source's records; earlier if that is not known. Tombstones that it needs are younger. */
+    long completeAtMs;
+
+    /** Ends the copying. The next leader finds the same gap, and ends it too. */
+    boolean missesTombstones;
+
     /** Empty while copying works. */
     String problem = "";
 
     private long failingSinceMs;
 
-    CopiedPartition(TopicImage topic, int index, int leaderEpoch) {
+    CopiedPartition(TopicImage topic, int index, int leaderEpoch, long completeAtMs) {
+        this.completeAtMs = completeAtMs;
         this.topic = topic;
         this.key = PartitionKey.of(topic, index);
         this.leaderEpoch = leaderEpoch;
@@ -66,18 +77,23 @@ final class CopiedPartition {
         return Math.max(endOffset, skipTo);
     }
 
+    /** Also if the log is about to be emptied. */
+    boolean isEmpty() {
+        return endOffset <= startOffset || skipTo > endOffset;
+    }
+
     long lag() {
         return endOffset < 0 ? 0 : Math.max(0, sourceEnd - fetchOffset());
     }
 
     void fail(String reason) {
         failingSinceMs = problem.isEmpty() ? System.currentTimeMillis() : failingSinceMs;
-        problem = reason;
+        problem = missesTombstones ? MISSED_TOMBSTONES : reason;
         isLocated = false;
     }
 
     boolean hasFailedFor(long ms) {
-        return !problem.isEmpty() && System.currentTimeMillis() - failingSinceMs >= ms;
+        return missesTombstones || (!problem.isEmpty() && System.currentTimeMillis() - failingSinceMs >= ms);
     }
 
     /** The source has named the partition's leader. The log's position is read next. */
@@ -100,7 +116,11 @@ final class CopiedPartition {
     }
 
     boolean mayBeFetched() {
-        return endOffset >= 0 && !isOutOfRange && diverging == null && leaderEpoch > sourceLeader.epoch();
+        return endOffset >= 0
+                && !missesTombstones
+                && !isOutOfRange
+                && diverging == null
+                && leaderEpoch > sourceLeader.epoch();
     }
 
     /** Takes the log's position from its shard. */

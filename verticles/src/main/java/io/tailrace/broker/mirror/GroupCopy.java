@@ -9,8 +9,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -46,11 +49,25 @@ final class GroupCopy {
     /** @param ends of the copies; offsets in other partitions are left out */
     Future<?> run(List<SourceGroup> groups, Map<TopicPartition, Long> ends, MirrorNotes notes) {
         Set<String> names = ends.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
-        return MirrorSteps.each(groups, group -> own.<OffsetFetchResponseData>askCoordinator(
+        return MirrorSteps.each(groups.stream().filter(SourceGroup::hasOffsets).toList(), group -> fetch(group)
+                .compose(here -> {
+                    if (group.isShare() && here.errorCode() == Errors.UNSUPPORTED_VERSION.code()) {
+                        notes.add("Share groups are not copied, because this cluster has turned them off", group.id());
+                        return Future.succeededFuture();
+                    }
+                    return commit(group, SourceGroup.offsets(group.id(), here, names), ends, notes);
+                }));
+    }
+
+    private Future<OffsetFetchResponseData> fetch(SourceGroup group) {
+        return group.isShare()
+                ? own.<DescribeShareGroupOffsetsResponseData>askCoordinator(
+                                group.id(), ShareOffsets.describe(group.id()), ShareOffsets.VERSION)
+                        .map(ShareOffsets::asCommitted)
+                : own.askCoordinator(
                         group.id(),
                         new OffsetFetchRequestData().setGroupId(group.id()).setTopics(null),
-                        SourceGroup.OFFSET_FETCH_VERSION)
-                .compose(here -> commit(group, SourceGroup.offsets(group.id(), here, names), ends, notes)));
+                        SourceGroup.OFFSET_FETCH_VERSION);
     }
 
     private Future<Void> commit(
@@ -98,8 +115,15 @@ final class GroupCopy {
         }
         OffsetCommitRequestData request =
                 new OffsetCommitRequestData().setGroupId(group.id()).setTopics(List.copyOf(topics.values()));
-        return own.<OffsetCommitResponseData>askCoordinator(group.id(), request, OFFSET_COMMIT_VERSION)
-                .map(response -> {
+        Future<Stream<Short>> errors = group.isShare()
+                ? own.<AlterShareGroupOffsetsResponseData>askCoordinator(
+                                group.id(), ShareOffsets.alter(request), ShareOffsets.VERSION)
+                        .map(ShareOffsets::errors)
+                : own.<OffsetCommitResponseData>askCoordinator(group.id(), request, OFFSET_COMMIT_VERSION)
+                        .map(response -> response.topics().stream()
+                                .flatMap(topic -> topic.partitions().stream())
+                                .map(it -> it.errorCode()));
+        return errors.map(response -> {
                     if (isCommitted(group.id(), response, notes)) {
                         copied.put(group.id(), now);
                     }
@@ -109,14 +133,12 @@ final class GroupCopy {
     }
 
     /** Throws errors that may pass. */
-    private static boolean isCommitted(String group, OffsetCommitResponseData response, MirrorNotes notes) {
-        Errors error = response.topics().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .map(it -> Errors.forCode(it.errorCode()))
+    private static boolean isCommitted(String group, Stream<Short> errors, MirrorNotes notes) {
+        Errors error = errors.map(Errors::forCode)
                 .filter(it -> it != Errors.NONE)
                 .findFirst()
                 .orElse(Errors.NONE);
-        if (error == Errors.UNKNOWN_MEMBER_ID) {
+        if (error == Errors.UNKNOWN_MEMBER_ID || error == Errors.NON_EMPTY_GROUP) {
             notes.add("Offsets are not copied for groups with members in this cluster", group);
         } else if (error.exception() instanceof RetriableException) {
             MirrorException.check("Group " + group, error.code(), null);

@@ -62,7 +62,7 @@ final class MirrorRounds {
                         : access.run(found).mapEmpty());
     }
 
-    /** The groups with offsets in these copies; none if the mirror skips groups. */
+    /** The groups with members, or with offsets in these copies; none if the mirror skips groups. */
     Future<List<SourceGroup>> readGroups(
             SourceTopics topics, List<TopicImage> copies, boolean stable, MirrorNotes found) {
         Set<String> names = copies.stream()

@@ -22,13 +22,14 @@ import java.util.stream.Stream;
 /**
  * What a mirror copies, from where, and with which login.
  *
- * @param values the arguments of the command that started it, and the source's cluster id; they include secrets
+ * @param values the arguments of the command that started it, and the source's cluster id; they include secrets, which {@link LoginSeal} may have encrypted
  */
 record MirrorSettings(Map<String, String> values) {
     /** In place of a SASL mechanism: the first of SCRAM and PLAIN that the source accepts. */
     static final String ANY_MECHANISM = "ANY";
 
     private static final String CLUSTER_ID = "cluster.id";
+    private static final String EMPTY_AT = "empty.at.ms";
     private static final String PROTOCOL = "security.protocol";
     private static final String MECHANISM = MirrorProtocol.CLIENT + "sasl.mechanism";
     private static final Pattern PROPERTY = Pattern.compile("security\\.protocol|(sasl|ssl)\\..*(?<!\\.class)");
@@ -113,6 +114,15 @@ record MirrorSettings(Map<String, String> values) {
 
     MirrorSettings withClusterId(String id) {
         return with(CLUSTER_ID, id);
+    }
+
+    /** A time at which no copy had records yet; 0 if that is not known. */
+    long emptyAtMs() {
+        return Long.parseLong(values.getOrDefault(EMPTY_AT, "0"));
+    }
+
+    MirrorSettings withEmptyAt(long ms) {
+        return with(EMPTY_AT, Long.toString(ms));
     }
 
     String mechanism() {

@@ -24,9 +24,7 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
 
     /** Returns the report. */
     Future<List<String>> run(MirrorSettings settings) {
-        ControllerRequest.FeatureUpdate knownToAll = new ControllerRequest.FeatureUpdate(
-                MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
-        return own.change(new ControllerRequest.UpdateFeatures(List.of(knownToAll), true))
+        return allNodesHave((short) 1)
                 .compose(able -> logIn(settings)
                         .recover(failure -> Future.failedFuture(new MirrorException(
                                 "Cannot use the source " + settings.source() + ": " + explain(failure)))))
@@ -59,7 +57,7 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
     }
 
     private Future<Probe> probe(MirrorSettings settings) {
-        SourceCluster source = new SourceCluster(vertx, settings);
+        SourceCluster source = new SourceCluster(vertx, settings, own.seal());
         return source.topics(List.of())
                 .compose(topics -> source.<InitProducerIdResponseData>askAny(
                                 new InitProducerIdRequestData().setTransactionalId(null), 4)
@@ -88,9 +86,27 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                     "Producers that used this cluster before may share ids with the source's. Before they write to switched topics, restart them,"
                             + " and give transactional ones a new transactional.id.");
         }
+        MirrorSettings settings = probe.settings()
+                .withEmptyAt(before.map(MirrorSettings::emptyAtMs)
+                        .orElse(own.following().isEmpty() ? System.currentTimeMillis() : 0));
         return own.change(new ControllerRequest.RaiseEpochs(List.of(), probe.producerId()))
-                .compose(raised ->
-                        own.change(new MirrorChange.Define(probe.settings().values())))
+                .compose(raised -> allNodesHave(MirrorState.SEALED_LOGINS)
+                        .map(own.seal().canSeal())
+                        .otherwise(false))
+                .compose(seals -> {
+                    if (!seals && LoginSeal.hasSecrets(settings)) {
+                        report.add(
+                                "The source's login is stored unencrypted. Encryption needs cluster.secret, and this release on all nodes.");
+                    }
+                    return own.change(
+                            new MirrorChange.Define((seals ? own.seal().seal(settings) : settings).values()));
+                })
                 .map(report);
+    }
+
+    private Future<Void> allNodesHave(short level) {
+        var update = new ControllerRequest.FeatureUpdate(
+                MirrorState.FEATURE, level, ControllerRequest.Downgrade.NOT_ALLOWED);
+        return own.change(new ControllerRequest.UpdateFeatures(List.of(update), true));
     }
 }

@@ -77,7 +77,7 @@ record MirrorStatus(OwnCluster own) {
     }
 
     /** A node that does not respond shows as an unknown lag of its topics. */
-    private Future<?> askNodes(Map<String, String> problems) {
+    Future<?> askNodes(Map<String, String> problems) {
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
                 .setResources(List.of(new DescribeConfigsResource()
                         .setResourceType(MirrorProtocol.RESOURCE_TYPE)

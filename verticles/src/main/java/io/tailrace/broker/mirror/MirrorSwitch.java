@@ -7,9 +7,11 @@ import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -28,6 +30,8 @@ final class MirrorSwitch {
 
     /** For the leaders here to learn of the switch. */
     private static final long TAKE_OVER_MS = 5_000;
+
+    private static final long MEMBERS_MS = 3_000;
 
     private final Vertx vertx;
     private final OwnCluster own;
@@ -58,8 +62,14 @@ final class MirrorSwitch {
                         .compose(copied -> withTopics(source, topics -> copyGroups(mirror, topics, ends)))
                         .compose(groups -> withTopics(source, topics -> unchanged(source, topics, ends))
                                 .compose(epoch -> takeOver(ends, epoch))
+                                .compose(done -> copyMembers(source, groups))
                                 .map(done -> report("Switched " + subject() + " with the offsets of "
-                                        + MirrorSteps.count(groups, "group") + ". Producers can write here now."))));
+                                        + MirrorSteps.count(
+                                                groups.stream()
+                                                        .filter(SourceGroup::hasOffsets)
+                                                        .count(),
+                                                "group")
+                                        + ". Producers can write here now."))));
     }
 
     /** Returns what {@link #run} would do, and what stands in its way. */
@@ -108,16 +118,31 @@ final class MirrorSwitch {
 
     /** Returns what has moved at the source during the quiet time. Settings, rules and quotas are copied meanwhile. */
     private Future<List<String>> watch(MirrorRounds mirror, long quietMs) {
+        Map<String, String> problems = new HashMap<>();
         return withTopics(mirror.source(), topics -> sample(mirror, topics).compose(first -> Future.all(
-                                vertx.timer(quietMs), mirror.copyDefinitions(topics, new MirrorNotes()))
+                                vertx.timer(quietMs),
+                                mirror.copyDefinitions(topics, new MirrorNotes()),
+                                new MirrorStatus(own).askNodes(problems))
                         .map(first)))
                 .compose(first -> withTopics(mirror.source(), topics -> sample(mirror, topics))
-                        .map(second -> movement(first, second)));
+                        .map(second -> Stream.concat(movement(first, second).stream(), incomplete(problems))
+                                .toList()));
+    }
+
+    /** Other problems of a copy may pass while the switch waits. */
+    private Stream<String> incomplete(Map<String, String> problems) {
+        List<String> topics = names.stream()
+                .filter(it -> CopiedPartition.MISSED_TOMBSTONES.equals(problems.get(it)))
+                .toList();
+        return topics.isEmpty()
+                ? Stream.empty()
+                : Stream.of(MirrorSteps.some(topics) + ": " + CopiedPartition.MISSED_TOMBSTONES);
     }
 
     private Future<Sample> sample(MirrorRounds mirror, SourceTopics topics) {
         return ends(mirror.source(), topics, Bound.END).compose(ends -> mirror.readGroups(topics, copies, false, notes)
-                .map(groups -> new Sample(ends, groups)));
+                .map(groups -> new Sample(
+                        ends, groups.stream().filter(SourceGroup::hasOffsets).toList())));
     }
 
     private static List<String> movement(Sample first, Sample second) {
@@ -180,10 +205,18 @@ final class MirrorSwitch {
         });
     }
 
-    private Future<Integer> copyGroups(MirrorRounds mirror, SourceTopics topics, Map<TopicPartition, Long> ends) {
+    private Future<List<SourceGroup>> copyGroups(
+            MirrorRounds mirror, SourceTopics topics, Map<TopicPartition, Long> ends) {
         return mirror.readGroups(topics, copies, true, notes)
-                .onSuccess(this::noteMembers)
-                .compose(groups -> mirror.groups().run(groups, ends, notes).map(groups.size()));
+                .compose(groups -> mirror.groups().run(groups, ends, notes).map(groups));
+    }
+
+    /** The topics are switched, so a failure is only a note. */
+    private Future<?> copyMembers(SourceCluster source, List<SourceGroup> groups) {
+        MemberCopy members = new MemberCopy(source, own, names, notes);
+        Future<?> copied =
+                MirrorSteps.each(groups.stream().filter(SourceGroup::hasMembers).toList(), members::run);
+        return notes.orNote("Not all members of groups are copied", copied.timeout(MEMBERS_MS, TimeUnit.MILLISECONDS));
     }
 
     /** Members that are cut off stay until their sessions end, so they are no obstacle. */

@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
-import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -104,7 +102,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         }
         if (running == null && settings.isPresent()) {
             meters = meters == null ? new MirrorMeters(registry) : meters;
-            SourceCluster source = new SourceCluster(vertx, settings.get());
+            SourceCluster source = new SourceCluster(vertx, settings.get(), own.seal());
             running = new Running(
                     source,
                     new RecordCopier(vertx, bus, source, own, meters),

@@ -36,18 +36,26 @@ public final class OwnCluster implements MirrorSide {
     private final ControllerClient controller;
     private final NodeApis nodes;
     private final CoordinatorTopics coordinators;
+    private final LoginSeal seal;
 
+    /** @param secret that all nodes know; empty if there is none */
     public OwnCluster(
             NodeProperties node,
             MetadataView metadata,
             ControllerClient controller,
             NodeApis nodes,
-            CoordinatorTopics coordinators) {
+            CoordinatorTopics coordinators,
+            String secret) {
+        this.seal = new LoginSeal(secret);
         this.node = node;
         this.metadata = metadata;
         this.controller = controller;
         this.nodes = nodes;
         this.coordinators = coordinators;
+    }
+
+    LoginSeal seal() {
+        return seal;
     }
 
     int nodeId() {

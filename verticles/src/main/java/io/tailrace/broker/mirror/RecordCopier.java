@@ -69,7 +69,11 @@ final class RecordCopier {
                             key,
                             known != null && known.leaderEpoch == it.leaderEpoch()
                                     ? known
-                                    : new CopiedPartition(topic, it.index(), it.leaderEpoch()));
+                                    : new CopiedPartition(
+                                            topic,
+                                            it.index(),
+                                            it.leaderEpoch(),
+                                            known == null ? source.settings().emptyAtMs() : known.completeAtMs));
                 }
             }
         }
@@ -92,7 +96,8 @@ final class RecordCopier {
         Map<String, String> byTopic = new TreeMap<>();
         partitions.values().stream()
                 .filter(it -> it.hasFailedFor(forMs))
-                .forEach(it -> byTopic.putIfAbsent(it.key.topic(), it.problem));
+                .forEach(it ->
+                        byTopic.merge(it.key.topic(), it.problem, (first, next) -> it.missesTombstones ? next : first));
         return byTopic;
     }
 

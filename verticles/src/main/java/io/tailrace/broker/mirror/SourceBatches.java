@@ -18,8 +18,10 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  *
  * @param lastEpoch the leader epoch of the last batch
  * @param highestProducerId -1 if no batch has one
+ * @param hasGap whether compaction has removed a record at or after the fetched offset
  */
-record SourceBatches(ByteBuffer bytes, long firstOffset, long endOffset, int lastEpoch, long highestProducerId) {
+record SourceBatches(
+        ByteBuffer bytes, long firstOffset, long endOffset, int lastEpoch, long highestProducerId, boolean hasGap) {
     /** Whether {@link #of} has to decompress and rewrite records of Kafka before 0.11. */
     static boolean hasOldFormat(MemoryRecords records) {
         for (RecordBatch batch : records.batches()) {
@@ -44,9 +46,11 @@ record SourceBatches(ByteBuffer bytes, long firstOffset, long endOffset, int las
         long producerId = -1;
         int epoch = Math.max(0, epochBefore);
         int limit = 0;
+        boolean hasGap = false;
         while (batch.next()) {
             epoch = Math.max(epoch, batch.partitionLeaderEpoch());
             batch.setPartitionLeaderEpoch(epoch);
+            hasGap |= batch.baseOffset() > Math.max(end, fromOffset) || batch.recordCount() <= batch.lastOffsetDelta();
             first = first < 0 ? batch.baseOffset() : first;
             end = batch.nextOffset();
             producerId = Math.max(producerId, batch.producerId());
@@ -54,7 +58,8 @@ record SourceBatches(ByteBuffer bytes, long firstOffset, long endOffset, int las
         }
         return first < 0
                 ? Optional.empty()
-                : Optional.of(new SourceBatches(bytes.duplicate().limit(limit).slice(), first, end, epoch, producerId));
+                : Optional.of(new SourceBatches(
+                        bytes.duplicate().limit(limit).slice(), first, end, epoch, producerId, hasGap));
     }
 
     /** One new batch for each old one, so that every node that converts them gets the same batches. */

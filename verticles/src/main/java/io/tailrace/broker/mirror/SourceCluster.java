@@ -29,6 +29,7 @@ final class SourceCluster implements MirrorSide {
 
     private final Vertx vertx;
     private final MirrorSettings settings;
+    private final LoginSeal seal;
     private final Map<Integer, SocketAddress> brokers = new HashMap<>();
     private @Nullable Future<KafkaRequests> requests;
     private boolean isClosed;
@@ -36,7 +37,8 @@ final class SourceCluster implements MirrorSide {
     /** The broker that has returned metadata last. */
     private SocketAddress contact;
 
-    SourceCluster(Vertx vertx, MirrorSettings settings) {
+    SourceCluster(Vertx vertx, MirrorSettings settings, LoginSeal seal) {
+        this.seal = seal;
         this.vertx = vertx;
         this.settings = settings;
         this.contact = settings.servers().getFirst();
@@ -68,7 +70,7 @@ final class SourceCluster implements MirrorSide {
             return Future.failedFuture(new MirrorException("The mirror was stopped or changed."));
         }
         if (requests == null || requests.failed()) {
-            requests = vertx.executeBlocking(settings::clientOptions, false)
+            requests = vertx.executeBlocking(() -> seal.open(settings).clientOptions(), false)
                     .map(options -> new KafkaRequests(vertx, options));
         }
         return requests.compose(it -> it.ask(address, request, version));

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -25,6 +26,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +57,7 @@ final class SourceFetcher {
     private boolean comparesEpochs = true;
 
     private long rounds;
+    private long sentAtMs;
 
     SourceFetcher(Vertx vertx, Bus bus, SourceCluster source, OwnCluster own, MirrorMeters meters, int broker) {
         this.vertx = vertx;
@@ -68,6 +71,7 @@ final class SourceFetcher {
     /** One round. Never fails: partitions with a problem are not located afterwards. */
     Future<Void> copy(List<CopiedPartition> partitions) {
         rounds++;
+        sentAtMs = System.currentTimeMillis();
         return fetch(partitions).compose(response -> take(partitions, response)).recover(failure -> {
             partitions.forEach(it -> it.fail(
                     "Cannot copy from broker " + broker + " of the source: " + MirrorException.reason(failure)));
@@ -136,10 +140,15 @@ final class SourceFetcher {
         }
         return Future.all(prepared)
                 .compose(ready -> avoidProducerIds(batches.values()))
+                .onSuccess(raised -> served.keySet().forEach(it -> checkTombstones(it, batches.get(it))))
                 .compose(raised -> followStarts(served, batches))
                 .compose(aligned -> append(batches))
-                .onSuccess(appended ->
-                        served.keySet().stream().filter(it -> it.isLocated).forEach(it -> it.problem = ""))
+                .onSuccess(appended -> served.keySet().stream()
+                        .filter(it -> it.isLocated)
+                        .forEach(it -> {
+                            it.problem = "";
+                            it.completeAtMs = it.lag() == 0 ? sentAtMs : it.completeAtMs;
+                        }))
                 .mapEmpty();
     }
 
@@ -165,6 +174,24 @@ final class SourceFetcher {
                 .compose(now -> SourceBatches.hasOldFormat(records)
                         ? vertx.executeBlocking(() -> SourceBatches.of(records, offset, epoch), false)
                         : Future.succeededFuture(SourceBatches.of(records, offset, epoch)));
+    }
+
+    /** The source keeps tombstones and markers for {@code delete.retention.ms}. After that, a gap may have held one for a record that is here. */
+    private void checkTombstones(CopiedPartition partition, @Nullable SourceBatches next) {
+        if (partition.isEmpty()) {
+            partition.completeAtMs = sentAtMs;
+        } else if (next != null && next.hasGap()) {
+            Map<String, String> settings = own.topicDefaults();
+            own.image().topic(partition.topic.id()).ifPresent(topic -> settings.putAll(topic.configs()));
+            long keptMs = Long.parseLong(settings.getOrDefault(TopicConfig.DELETE_RETENTION_MS_CONFIG, "0")
+                    .strip());
+            if (settings.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+                            .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
+                    && System.currentTimeMillis() - partition.completeAtMs >= keptMs) {
+                partition.missesTombstones = true;
+                partition.fail(CopiedPartition.MISSED_TOMBSTONES);
+            }
+        }
     }
 
     /** The start of the mirror has raised the ids already, unless the source denied it a producer id. */

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -18,13 +19,27 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** A group of the source, with its offsets in some topics. */
-record SourceGroup(String id, boolean hasMembers, Map<TopicPartition, OffsetFetchResponsePartition> offsets) {
+/**
+ * A group of the source, with its offsets in some topics.
+ *
+ * @param topics all in which it has offsets
+ */
+record SourceGroup(
+        String id,
+        int coordinator,
+        boolean isShare,
+        boolean hasMembers,
+        List<String> topics,
+        Map<TopicPartition, OffsetFetchResponsePartition> offsets) {
     /** The last version that asks for one group. */
     static final int OFFSET_FETCH_VERSION = 7;
 
+    boolean hasOffsets() {
+        return !offsets.isEmpty();
+    }
+
     /**
-     * All groups with offsets in these topics. Fails unless every coordinator has listed its groups.
+     * All groups with members, or with offsets in these topics. Fails unless every coordinator has listed its groups.
      *
      * @param stable whether to fail while a transaction has offsets that it may yet commit
      */
@@ -45,31 +60,36 @@ record SourceGroup(String id, boolean hasMembers, Map<TopicPartition, OffsetFetc
                         }))
                 .map(all -> all.stream()
                         .flatMap(List::stream)
-                        .filter(it -> !it.offsets().isEmpty())
+                        .filter(it -> it.hasMembers() || it.hasOffsets())
                         .toList());
     }
 
     private static Future<SourceGroup> read(
             SourceCluster source, int broker, ListedGroup group, Set<String> names, boolean stable, MirrorNotes notes) {
         String id = group.groupId();
-        if (group.protocolType().equals("share") || group.groupType().equalsIgnoreCase("share")) {
-            notes.add("Share groups are not copied; set their offsets with kafka-share-groups.sh", id);
-            return Future.succeededFuture(new SourceGroup(id, false, Map.of()));
-        }
+        boolean isShare =
+                group.protocolType().equals("share") || group.groupType().equalsIgnoreCase("share");
         boolean hasMembers = !List.of("", "Empty", "Dead").contains(group.groupState());
         OffsetFetchRequestData request =
                 new OffsetFetchRequestData().setGroupId(id).setTopics(null).setRequireStable(stable);
-        return source.<OffsetFetchResponseData>ask(broker, request, OFFSET_FETCH_VERSION)
-                .recover(failure -> failure instanceof UnsupportedVersionException // before Kafka 2.5
-                        ? source.ask(broker, request.setRequireStable(false), OFFSET_FETCH_VERSION)
-                        : Future.failedFuture(failure))
-                .map(response -> {
-                    if (response.errorCode() == Errors.GROUP_AUTHORIZATION_FAILED.code()) {
-                        notes.add("Groups are not copied, because the login lacks DESCRIBE on them", id);
-                        return new SourceGroup(id, hasMembers, Map.of());
-                    }
-                    return new SourceGroup(id, hasMembers, offsets(id, response, names));
-                });
+        Future<OffsetFetchResponseData> fetched = isShare
+                ? source.<DescribeShareGroupOffsetsResponseData>ask(
+                                broker, ShareOffsets.describe(id), ShareOffsets.VERSION)
+                        .map(ShareOffsets::asCommitted)
+                : source.<OffsetFetchResponseData>ask(broker, request, OFFSET_FETCH_VERSION)
+                        .recover(failure -> failure instanceof UnsupportedVersionException // before Kafka 2.5
+                                ? source.ask(broker, request.setRequireStable(false), OFFSET_FETCH_VERSION)
+                                : Future.failedFuture(failure));
+        return fetched.map(response -> {
+            boolean isDenied = response.errorCode() == Errors.GROUP_AUTHORIZATION_FAILED.code();
+            if (isDenied) {
+                notes.add("Groups are not copied, because the login lacks DESCRIBE on them", id);
+            }
+            List<String> topics =
+                    response.topics().stream().map(it -> it.name()).toList();
+            return new SourceGroup(
+                    id, broker, isShare, hasMembers, topics, isDenied ? Map.of() : offsets(id, response, names));
+        });
     }
 
     /** The committed offsets in these topics; throws if the response has an error. */

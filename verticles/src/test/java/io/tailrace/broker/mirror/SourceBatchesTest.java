@@ -47,7 +47,7 @@ final class SourceBatchesTest {
         ByteBuffer fetched = joined(whole, batch(2, 7, 4, Compression.NONE, "c"));
         fetched.limit(fetched.limit() - 1);
         assertThat(SourceBatches.of(MemoryRecords.readableRecords(fetched), 5, 3))
-                .contains(new SourceBatches(whole.buffer(), 5, 7, 3, -1));
+                .contains(new SourceBatches(whole.buffer(), 5, 7, 3, -1, false));
         assertThat(SourceBatches.of(MemoryRecords.readableRecords(fetched.limit(20)), 5, 3))
                 .isEmpty();
     }

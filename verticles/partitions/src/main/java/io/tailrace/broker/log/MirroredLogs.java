@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.replication.LeaderEvent;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;

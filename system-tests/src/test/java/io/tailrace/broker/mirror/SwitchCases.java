@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import static io.tailrace.broker.mirror.MirrorClients.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Test;
+
+/** The cases about the switch and the way back. They share the source and the node with those about copying. */
+abstract class SwitchCases extends MirrorCases {
+    @Test
+    void aRunningMemberCommitsHereAndRepeatsNothing() throws Exception {
+        TopicPartition partition = source.topic("running", 1);
+        source.write(partition, "v", 3);
+        mirror("running");
+        try (KafkaConsumer<String, String> consumer =
+                source.consumer("group.id", "running", "auto.offset.reset", "earliest", "max.poll.records", "1")) {
+            consumer.subscribe(List.of("running"));
+            assertThat(consumer.poll(MirrorClients.PATIENCE)).hasSize(1);
+            assertThat(switchOver("running")).contains("can continue here, in the groups: running");
+            try (KafkaProducer<String, String> producer = target.producer("transactional.id", "as-the-member")) {
+                producer.initTransactions();
+                producer.beginTransaction();
+                producer.sendOffsetsToTransaction(
+                        Map.of(partition, new OffsetAndMetadata(2)), consumer.groupMetadata());
+                producer.commitTransaction();
+            }
+        }
+        eventually(() ->
+                assertThat(target.committed("running").get(partition).offset()).isEqualTo(2));
+    }
+
+    @Test
+    void aShareGroupContinuesAtItsStartOffset() throws Exception {
+        TopicPartition partition = source.topic("queue", 1);
+        source.write(partition, "v", 10);
+        eventually(() -> source.admin
+                .alterShareGroupOffsets("workers", Map.of(partition, 4L))
+                .all()
+                .get());
+        mirror("queue");
+        source.admin
+                .alterShareGroupOffsets("workers", Map.of(partition, 7L))
+                .all()
+                .get();
+        assertThat(switchOver("queue")).contains("offsets of 1 group");
+        Map<String, Object> config = Map.of("bootstrap.servers", target.address, "group.id", "workers");
+        try (var worker = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            worker.subscribe(List.of("queue"));
+            assertThat(worker.poll(MirrorClients.PATIENCE))
+                    .extracting(it -> it.value())
+                    .containsExactly("v7", "v8", "v9");
+        }
+    }
+
+    @Test
+    void theWayBackKeepsOffsetsAndContinuesWhereItEnded() throws Exception {
+        TopicPartition partition = source.topic("back", 2);
+        TopicPartition empty = new TopicPartition("back", 1);
+        source.write(partition, "old", 10);
+        mirror("back");
+        switchOver("back");
+        target.write(partition, "new", 5);
+        target.write(empty, "new", 2);
+        target.commit("back", partition, 12);
+        assertThat(target.rejected("back", target.address, "back")).contains("the source is this cluster");
+        assertThat(target.mirror("back", source.address, "back", "--dry-run"))
+                .containsPattern("back +0 +10 +5 +0 +equal");
+        assertThat(source.end(partition)).isEqualTo(10);
+        target.mirror("back", source.address, "back");
+        target.write(partition, "late", 1);
+        assertThat(target.mirror("back", source.address, "back")).containsPattern("back +0 +10 +1 +0 +equal");
+        assertThat(source.read(partition)).hasSize(16).isEqualTo(target.read(partition));
+        assertThat(source.read(empty)).containsExactly("0=new0", "1=new1");
+        assertThat(source.committed("back").get(partition).offset()).isEqualTo(12);
+    }
+
+    @Test
+    void theWayBackMovesGroupsWithTheirRecords() throws Exception {
+        TopicPartition partition = source.topic("shifted", 2);
+        TopicPartition forgotten = new TopicPartition("shifted", 1);
+        source.write(partition, "old", 1);
+        mirror("shifted");
+        switchOver("shifted");
+        source.write(forgotten, "forgotten", 1);
+        target.write(forgotten, "new", 2);
+        try (KafkaProducer<String, String> producer = target.producer("transactional.id", "shifted")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "aborted", 3);
+            assertThat(target.rejected("back", source.address, "shifted")).contains("transactions are open");
+            producer.abortTransaction();
+        }
+        target.write(partition, "new", 2);
+        eventually(() -> assertThat(target.read(partition)).endsWith("6=new1"));
+        target.commit("shifted", partition, 6);
+        target.commit("shifted", forgotten, 2);
+        assertThat(target.mirror("back", source.address, "shifted")).containsPattern("shifted +1 +0 +2 +1 +shifted");
+        assertThat(source.read(partition)).containsExactly("0=old0", "1=new0", "2=new1");
+        assertThat(source.read(forgotten)).containsExactly("0=forgotten0", "1=new0", "2=new1");
+        assertThat(source.committed("shifted").get(partition).offset()).isEqualTo(2);
+        assertThat(source.committed("shifted").get(forgotten).offset())
+                .as("no record stays unread")
+                .isZero();
+    }
+
+    @Test
+    void producersWaitForTheSwitchAndGetIdsOfTheirOwn() throws Exception {
+        TopicPartition partition = source.topic("early", 1);
+        source.write(partition, "old", 1_000);
+        mirror("early");
+        target.awaitCopy("early");
+        try (KafkaProducer<String, String> once = target.producer("retries", "0", "enable.idempotence", "false");
+                KafkaProducer<String, String> patient = target.producer()) {
+            assertThatThrownBy(() ->
+                            once.send(new ProducerRecord<>("early", "lost")).get())
+                    .cause()
+                    .isInstanceOf(RetriableException.class)
+                    .hasMessageContaining("tailrace mirror switch");
+            var waiting = patient.send(new ProducerRecord<>("early", "waited"));
+            assertThat(switchOver("early")).startsWith("Switched 1 topic (early)");
+            assertThat(waiting.get().offset()).isEqualTo(1_000);
+        }
+        target.write(partition, "new", 1_000);
+        assertThat(target.read(partition)).hasSize(2_001).endsWith("2000=new999");
+        List<ByteBuffer> batches = MirrorClients.batches(dir.resolve("target"), partition, 0);
+        RecordBatchView first = new RecordBatchView().at(batches.getFirst(), 0);
+        RecordBatchView last = new RecordBatchView().at(batches.getLast(), 0);
+        assertThat(last.partitionLeaderEpoch()).isGreaterThan(first.partitionLeaderEpoch());
+        assertThat(last.producerId()).isGreaterThan(first.producerId() + 1_000_000_000);
+
+        source.write(partition, "forgotten", 1);
+        eventually(() -> assertThat(mirror("early")).contains("not here, in switched topics: early"));
+        assertThat(target.end(partition)).isEqualTo(2_001);
+    }
+
+    @Test
+    void aGroupContinuesAtItsRecordAndOneThatHasMovedKeepsItsOffset() throws Exception {
+        TopicPartition partition = source.topic("grouped", 1);
+        source.write(partition, "v", 100);
+        source.commit("moved", partition, 10);
+        eventually(() -> {
+            mirror("grouped");
+            assertThat(target.committed("moved")).isEqualTo(source.committed("moved"));
+        });
+        target.commit("moved", partition, 90);
+        try (KafkaConsumer<String, String> consumer =
+                source.consumer("group.id", "staying", "auto.offset.reset", "earliest", "max.poll.records", "1")) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 41);
+            assertThat(consumer.poll(MirrorClients.PATIENCE)).hasSize(1);
+            consumer.commitSync();
+        }
+        assertThat(switchOver("grouped")).contains("offsets of 2 groups", "keep these offsets: moved");
+        assertThat(target.committed("moved").get(partition).offset()).isEqualTo(90);
+        assertThat(target.committed("staying")).isEqualTo(source.committed("staying"));
+        try (KafkaConsumer<String, String> consumer =
+                target.consumer("group.id", "staying", "auto.offset.reset", "none")) {
+            consumer.subscribe(List.of("grouped"));
+            assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
+                    .isEqualTo("v42");
+        }
+    }
+
+    @Test
+    void theSwitchAbortsOpenTransactionsAndItsDryRunDoesNot() throws Exception {
+        TopicPartition partition = source.topic("open", 1);
+        mirror("open");
+        try (KafkaProducer<String, String> producer =
+                source.producer("transactional.id", "left-open", "transaction.timeout.ms", "600000")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "open", 3);
+            source.write(partition, "plain", 1);
+            target.awaitCopy("open");
+            assertThat(target.mirror("switch", "--dry-run", "--quiet-ms", "1"))
+                    .contains("would take over 1 topic", "would abort the open transactions of: left-open");
+            assertThat(source.end(partition)).isEqualTo(4);
+            assertThat(target.mirror("switch", "--quiet-ms", "1"))
+                    .contains("Aborted the open transactions of: left-open");
+            assertThatThrownBy(producer::commitTransaction).isInstanceOf(KafkaException.class);
+        }
+        assertThat(target.read(partition)).containsExactly("3=plain0");
+        assertSameBatches(partition);
+    }
+
+    @Test
+    void findsProducersThatStillWrite() throws Exception {
+        TopicPartition partition = source.topic("busy", 1);
+        mirror("busy");
+        try (KafkaProducer<String, String> producer = source.producer()) {
+            eventually(() -> {
+                CompletableFuture<String> report =
+                        CompletableFuture.supplyAsync(() -> target.mirror("switch", "--dry-run", "--quiet-ms", "200"));
+                while (!report.isDone()) {
+                    MirrorClients.write(producer, partition, "v", 1);
+                }
+                assertThat(report.get())
+                        .contains("It would fail now. Producers still write at the source; stop them first: busy.");
+            });
+        }
+    }
+
+    @Test
+    void aForcedSwitchAbortsOpenTransactionsHere() throws Exception {
+        TopicPartition partition = source.topic("forced", 1);
+        mirror("forced");
+        try (KafkaProducer<String, String> producer =
+                source.producer("transactional.id", "forced", "transaction.timeout.ms", "600000")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            MirrorClients.write(producer, partition, "open", 3);
+            target.awaitCopy("forced");
+            target.mirror("stop");
+            producer.abortTransaction();
+        }
+        assertThat(target.mirror("switch", "--force")).contains("without the source");
+        target.write(partition, "here", 1);
+        assertThat(target.read(partition)).containsExactly("4=here0");
+    }
+}
