@@ -57,6 +57,7 @@ final class MirrorRounds {
     /** Topics, rules and quotas. When all topics are switched, rules and quotas are this cluster's own. */
     Future<?> copyDefinitions(SourceTopics topics, MirrorNotes found) {
         return found.orNote("Topics are not copied", new TopicCopy(source, own).run(topics, found))
+                .compose(copied -> own.startTransactionCoordinators())
                 .compose(copied -> own.following().isEmpty() && !own.copies().isEmpty()
                         ? Future.succeededFuture()
                         : access.run(found).mapEmpty());

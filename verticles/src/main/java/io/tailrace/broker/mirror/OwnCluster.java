@@ -132,6 +132,11 @@ public final class OwnCluster implements MirrorSide {
         });
     }
 
+    /** A producer from the source may write in its transaction without looking for a coordinator. It would wait for one forever. */
+    Future<?> startTransactionCoordinators() {
+        return coordinators.find(Topic.TRANSACTION_STATE_TOPIC_NAME);
+    }
+
     Future<Void> change(MirrorChange change) {
         return change(new ControllerRequest.ChangeMirror(change));
     }
