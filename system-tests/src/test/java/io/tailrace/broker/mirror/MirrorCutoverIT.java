@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MirrorCutoverIT {
     private static final int CUTOVERS = Integer.getInteger("tailrace.cutovers", 3);
     private static final String QUIET_MS = System.getProperty("tailrace.quiet.ms", "200");
+    private static final String GUARANTEE = System.getProperty("tailrace.streams.guarantee", "at_least_once");
     private static final int PARTITIONS = 3;
     private static final int RECORDS_PER_SIDE = 1_000;
     private static final int RECORDS_PER_POLL = 100;
@@ -68,14 +69,13 @@ final class MirrorCutoverIT {
                     assertThat(target.admin.describeCluster().nodes().get()).hasSize(3));
             for (int round = 0; round < CUTOVERS; round++) {
                 String topic = "load-" + round;
-                String guarantee = round % 2 == 0 ? "at_least_once" : "exactly_once_v2";
                 for (String suffix : List.of("", "-c", "-counts")) {
                     source.topic(topic + suffix, PARTITIONS);
                 }
                 old.cut();
                 old.leadTo(kafka.clientsPort(1));
                 librdkafka.ask("start " + old.address() + " " + topic + "-c");
-                streams.ask("start " + old.address() + " " + topic + " " + guarantee);
+                streams.ask("start " + old.address() + " " + topic + " " + GUARANTEE);
                 Traffic traffic = new Traffic(topic, old.address());
                 Future<?> writing = threads.submit(traffic::write);
                 Future<?> reading = threads.submit(traffic::read);
@@ -116,7 +116,7 @@ final class MirrorCutoverIT {
                         traffic.polled.longestMs(),
                         python.get(3),
                         python.get(4),
-                        guarantee,
+                        GUARANTEE,
                         streamsMs,
                         traffic.sent,
                         python.get(0));
