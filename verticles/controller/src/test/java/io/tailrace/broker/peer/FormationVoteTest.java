@@ -52,17 +52,24 @@ class FormationVoteTest {
                 .isInstanceOf(Verdict.Wait.class);
     }
 
-    /** 1 and 3 do not see each other, 2 sees both: one of the two gets its consent. */
+    /** 1 and 2 do not see each other, 3 sees both: one of the two gets its consent. */
     @Test
     void consentsToOneAtATime() {
-        FormationVote second = new FormationVote(2);
-        assertThat(second.consent(1, 0)).isTrue();
-        assertThat(second.consent(3, 10)).isFalse();
-        assertThat(second.consent(1, 20)).isTrue();
-        assertThat(second.verdict(3, List.of(blank(3, true)), true, 0, 30))
+        FormationVote third = new FormationVote(3);
+        assertThat(third.consent(1, 0)).isTrue();
+        assertThat(third.consent(2, 10)).isFalse();
+        assertThat(third.consent(1, 20)).isTrue();
+        assertThat(third.verdict(3, List.of(blank(4, true)), true, 0, 30))
                 .as("it has given its own away")
                 .isInstanceOf(Verdict.Wait.class);
-        assertThat(second.consent(3, 20 + FormationVote.CONSENT_MS)).isTrue();
+        assertThat(third.consent(2, 20 + FormationVote.CONSENT_MS)).isTrue();
+    }
+
+    /** 2 is a candidate when 1 starts, and greets it. */
+    @Test
+    void doesNotWaitForACandidateThatWillGiveWay() {
+        assertThat(first.consent(2, 0)).isFalse();
+        assertThat(first.verdict(3, List.of(blank(2, true)), true, 0, 10)).isEqualTo(new Verdict.Begin());
     }
 
     /** 2 and 3 come first, and 1 just before they begin. */
