@@ -18,6 +18,9 @@ import java.util.List;
 /** Adds the unsynced files of one log to a {@link SyncTicket}, and advances the log's durable end after the sync. */
 final class LogTickets {
 
+    /** When a log that defers its syncs is due. */
+    private static final LogConfig.FlushConfig DEFERRED = new LogConfig.FlushConfig(Long.MAX_VALUE, 100);
+
     private final LogState state;
     private final ShardState shard;
     private final LogDirectory home;
@@ -29,6 +32,7 @@ final class LogTickets {
     private List<EpochStart> pendingEpochs;
 
     private long journalFloor;
+    private boolean defers;
 
     /** @param known what the last checkpoint said */
     LogTickets(LogState state, LogCheckpoint known) {
@@ -68,6 +72,21 @@ final class LogTickets {
         pendingEpochs = List.copyOf(epochs.entries());
     }
 
+    /** See {@link PartitionLog#deferSyncs}. */
+    void defer(boolean now) {
+        if (defers && !now && state.log().durableEndOffset() < state.logEndOffset()) {
+            syncs.filesChanged(); // even if a ticket is out: the caller waits only for tickets that are taken later
+            shard.unsynced().add(state.log());
+        }
+        defers = now;
+    }
+
+    /** The journal's promise is for the whole log, so a log with new entries there cannot defer its other writes. */
+    private LogConfig.FlushConfig flush() {
+        LogConfig.FlushConfig flush = state.config().flush();
+        return defers && flush.syncsEveryBatch() && !shard.journaled().contains(state.log()) ? DEFERRED : flush;
+    }
+
     /**
      * Puts all that is not on disk yet into the ticket, if the topic's settings want it there now.
      *
@@ -78,7 +97,7 @@ final class LogTickets {
             shard.unsynced().remove(state.log());
             return;
         }
-        if (!closing && !syncs.isDue(state.config().flush(), nowMs)) {
+        if (!closing && !syncs.isDue(flush(), nowMs)) {
             return;
         }
         if (syncs.isNew()) {

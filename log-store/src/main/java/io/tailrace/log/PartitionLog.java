@@ -78,6 +78,11 @@ public final class PartitionLog {
         state.config(config);
     }
 
+    /** Puts off the syncs of writes that bypass the journal. After a call with false, the next ticket covers the whole log. */
+    public void deferSyncs(boolean defers) {
+        state.tickets().defer(defers);
+    }
+
     /** The log directory (as in {@code log.dirs}) that holds this partition's directory. */
     public Path logDirectory() {
         return state.home().path();

@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.metadata.LateSyncs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -27,6 +30,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -128,6 +132,45 @@ class ReplicationIT {
         assertThat(consumed).as("everything, once, in the order sent").isEqualTo(List.copyOf(acknowledged.keySet()));
         List<Long> offsets = List.copyOf(acknowledged.values());
         assertThat(offsets).isSorted().doesNotHaveDuplicates();
+    }
+
+    /** The late follower takes over the syncs of the follower that is killed. */
+    @Test
+    void aLateFollowerSyncsWhenTheOtherFollowerFails() throws Exception {
+        List<Integer> sent = new ArrayList<>();
+        try (Admin admin = cluster.admin();
+                KafkaProducer<Integer, Integer> producer = new KafkaProducer<>(producerConfig())) {
+            var on = new AlterConfigOp(new ConfigEntry(LateSyncs.KEY, "true"), AlterConfigOp.OpType.SET);
+            // A new controller rejects the option until each node has sent a heartbeat.
+            cluster.eventually(() -> assertThat(admin.incrementalAlterConfigs(
+                                    Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(on)))
+                            .all())
+                    .succeedsWithin(Duration.ofSeconds(30)));
+            int leader = partition(admin).leader().id();
+            int syncing = leader % 3 + 1;
+            String listed = "of which [" + (syncing % 3 + 1) + "] sync late";
+            cluster.eventually(() -> assertThat(cluster.printed(leader))
+                    .anyMatch(line -> line.contains(topic) && line.contains(listed) && line.endsWith("NONE")));
+
+            sendLarge(producer, sent);
+            cluster.kill(syncing);
+            sendLarge(producer, sent);
+            assertThat(partition(admin).isr()).hasSize(2);
+            start(syncing);
+            cluster.eventually(() -> assertThat(partition(admin).isr()).hasSize(3));
+            sendLarge(producer, sent);
+        }
+        assertThat(consume(sent.size())).isEqualTo(sent);
+    }
+
+    /** Sends records that are too large for the journal, so that a late follower defers their syncs. */
+    private void sendLarge(KafkaProducer<Integer, Integer> producer, List<Integer> sent) throws Exception {
+        for (int i = 0; i < 10; i++) {
+            var record = new ProducerRecord<>(topic, 0, sent.size(), sent.size());
+            record.headers().add("padding", new byte[100_000]);
+            producer.send(record).get(60, TimeUnit.SECONDS);
+            sent.add(sent.size());
+        }
     }
 
     /** The consumer says in which rack it is, and reads from the follower there, everything (KIP-392). */

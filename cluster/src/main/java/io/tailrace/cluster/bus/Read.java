@@ -46,7 +46,7 @@ public record Read(
     }
 
     /**
-     * A replica that reads to copy: its fetch offset says what is on its disk.
+     * A replica that reads to copy: its offsets say what it has written and synced.
      *
      * @param fetch of the follower's session; null outside of one. In a session the parts are only the changed positions, the
      *     reply has all new data, and every shard is asked
@@ -64,6 +64,7 @@ public record Read(
      * @param logStartOffset where the log of a reading replica starts; -1 for a consumer. If the leader's log starts later, the
      *     read is answered at once
      * @param highWatermark that a replica knows; -1 for a consumer
+     * @param syncedOffset the end of what is on a replica's disk
      */
     public record Part(
             PartitionKey partition,
@@ -72,10 +73,31 @@ public record Read(
             int leaderEpoch,
             int lastFetchedEpoch,
             long logStartOffset,
-            long highWatermark) {
+            long highWatermark,
+            long syncedOffset) {
 
         /** The reader's position is taken in, and it hears all but the records: they are throttled. */
         public static final int HELD_BACK = -1;
+
+        /** Of a replica whose whole log is durable. */
+        public Part(
+                PartitionKey partition,
+                long fetchOffset,
+                int maxBytes,
+                int leaderEpoch,
+                int lastFetchedEpoch,
+                long logStartOffset,
+                long highWatermark) {
+            this(
+                    partition,
+                    fetchOffset,
+                    maxBytes,
+                    leaderEpoch,
+                    lastFetchedEpoch,
+                    logStartOffset,
+                    highWatermark,
+                    fetchOffset);
+        }
 
         /** Of a reader that is no replica. */
         public Part(PartitionKey partition, long fetchOffset, int maxBytes, int leaderEpoch, int lastFetchedEpoch) {

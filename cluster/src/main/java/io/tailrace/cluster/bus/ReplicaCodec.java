@@ -8,6 +8,7 @@ import io.tailrace.cluster.replication.FetchPosition;
 import io.tailrace.log.epoch.EpochEnd;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -27,6 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
  * 7 Fetch    as 5, with session long and number int before the count; each part ends with its high watermark long (52 bytes)
  * 8 Fetched  as 6; each result begins with the part that it is of, as in 5                                       (86 bytes)
  * 9 Fetched  the session is not known
+ * 10 Fetch   count int, the synced offset long of each part, then a fetch of kind 5 or 7; only if some part is not synced to its end
  * </pre>
  *
  * <p><b>Sessions and releases.</b> A follower begins a session with a fetch of kind 5, behind which are the session long and the high watermark long of each
@@ -43,6 +45,7 @@ public final class ReplicaCodec {
     private static final byte FETCH_ON = 7;
     private static final byte NEWS = 8;
     private static final byte UNKNOWN_SESSION = 9;
+    private static final byte FETCH_UNSYNCED = 10;
 
     private static final int FETCH_BYTES = 25;
     private static final int PART_BYTES = 44;
@@ -65,7 +68,8 @@ public final class ReplicaCodec {
     /** The length of what {@link #encodeHead} writes. */
     public static int headBytes(ReplicaMessage message) {
         return switch (message) {
-            case ReplicaMessage.Fetch it -> FETCH_BYTES + it.parts().size() * PART_BYTES + sessionBytes(it);
+            case ReplicaMessage.Fetch it ->
+                FETCH_BYTES + it.parts().size() * PART_BYTES + sessionBytes(it) + unsyncedBytes(it);
             case ReplicaMessage.Fetched it ->
                 switch (it.outcome()) {
                     case WITHOUT_SESSION -> 5 + it.results().size() * RESULT_BYTES;
@@ -74,6 +78,15 @@ public final class ReplicaCodec {
                 };
             case ReplicaMessage.Release it -> 5;
         };
+    }
+
+    private static int unsyncedBytes(ReplicaMessage.Fetch fetch) {
+        for (ReplicaMessage.Part part : fetch.parts()) {
+            if (part.position().syncedOffset() != part.position().fetchOffset()) {
+                return 5 + fetch.parts().size() * Long.BYTES;
+            }
+        }
+        return 0;
     }
 
     private static int sessionBytes(ReplicaMessage.Fetch fetch) {
@@ -124,6 +137,10 @@ public final class ReplicaCodec {
     }
 
     private static void putFetch(ByteBuffer bytes, ReplicaMessage.Fetch it) {
+        if (unsyncedBytes(it) > 0) {
+            bytes.put(FETCH_UNSYNCED).putInt(it.parts().size());
+            it.parts().forEach(part -> bytes.putLong(part.position().syncedOffset()));
+        }
         FetchNumber number = it.number();
         boolean goesOn = number != null && number.number() > 0;
         bytes.put(goesOn ? FETCH_ON : FETCH)
@@ -182,6 +199,7 @@ public final class ReplicaCodec {
             byte kind = bytes.get();
             return switch (kind) {
                 case FETCH, FETCH_ON -> fetch(bytes, kind == FETCH_ON);
+                case FETCH_UNSYNCED -> unsyncedFetch(bytes);
                 case FETCHED, NEWS -> fetched(bytes, kind == NEWS);
                 case UNKNOWN_SESSION -> new ReplicaMessage.Fetched(CopySession.Outcome.UNKNOWN, List.of(), List.of());
                 case RELEASE -> new ReplicaMessage.Release(bytes.getInt());
@@ -190,6 +208,33 @@ public final class ReplicaCodec {
         } catch (java.nio.BufferUnderflowException e) {
             throw new IllegalArgumentException("the replica message is cut short", e);
         }
+    }
+
+    private static ReplicaMessage.Fetch unsyncedFetch(ByteBuffer bytes) {
+        long[] synced = new long[count(bytes, Long.BYTES)];
+        Arrays.setAll(synced, i -> bytes.getLong());
+        byte kind = bytes.get();
+        if (kind != FETCH && kind != FETCH_ON) {
+            throw new IllegalArgumentException("synced offsets precede a replica message of kind " + kind);
+        }
+        ReplicaMessage.Fetch fetch = fetch(bytes, kind == FETCH_ON);
+        if (fetch.parts().size() != synced.length) {
+            throw new IllegalArgumentException("the fetch has " + synced.length + " synced offsets for "
+                    + fetch.parts().size() + " parts");
+        }
+        List<ReplicaMessage.Part> parts = new ArrayList<>(synced.length);
+        for (ReplicaMessage.Part part : fetch.parts()) {
+            FetchPosition at = part.position();
+            FetchPosition position = new FetchPosition(
+                    at.leaderEpoch(),
+                    at.fetchOffset(),
+                    at.lastFetchedEpoch(),
+                    at.logStartOffset(),
+                    Math.min(synced[parts.size()], at.fetchOffset()));
+            parts.add(new ReplicaMessage.Part(part.topicId(), part.partition(), position, part.highWatermark()));
+        }
+        return new ReplicaMessage.Fetch(
+                fetch.followerId(), fetch.brokerEpoch(), fetch.maxWaitMs(), fetch.maxBytes(), fetch.number(), parts);
     }
 
     private static ReplicaMessage.Fetch fetch(ByteBuffer bytes, boolean goesOn) {

@@ -14,6 +14,7 @@ import static org.apache.kafka.common.config.TopicConfig.*;
 import io.tailrace.cluster.controller.scaling.WantedReplicas;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.TopicSettings;
 import java.util.HashMap;
@@ -172,6 +173,13 @@ public final class TopicConfigs {
                         -1L,
                         atLeast(-1),
                         "Belongs to tiered storage, which is not available here.")
+                .defineInternal(
+                        LateSyncs.KEY,
+                        BOOLEAN,
+                        false,
+                        null,
+                        "Whether followers beyond min.insync.replicas confirm a batch before they sync it. An acknowledged"
+                                + " record is then on min.insync.replicas disks, and in the memory of the other in-sync replicas.")
                 .defineInternal(
                         WantedReplicas.KEY,
                         STRING,

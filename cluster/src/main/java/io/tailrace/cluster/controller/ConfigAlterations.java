@@ -38,9 +38,11 @@ final class ConfigAlterations {
     private static final Pattern FILE = Pattern.compile(".*\\.ssl\\.(key|trust)store\\.location");
 
     private final ConfigPolicy policy;
+    private final ConfigChecks checks;
 
-    ConfigAlterations(ConfigPolicy policy) {
-        this.policy = policy;
+    ConfigAlterations(ConfigChecks checks) {
+        this.policy = checks.policy();
+        this.checks = checks;
     }
 
     ControllerReply decide(AlterConfigs request, Draft draft) {
@@ -133,7 +135,7 @@ final class ConfigAlterations {
             }
         }
         Set<String> asked = alteration.changes().stream().map(ConfigChange::key).collect(Collectors.toSet());
-        Outcome allowed = policy.check(target, after);
+        Outcome allowed = checks.check(target, after, draft.image());
         return allowed.isOk() ? draft.emit(difference(target, before, after, asked)) : allowed;
     }
 

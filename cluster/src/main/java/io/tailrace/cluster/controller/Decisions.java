@@ -71,9 +71,11 @@ final class Decisions {
     private final StoppingNodes stopping;
 
     Decisions(ControllerConfig config, ConfigPolicy policy) {
-        creation = new TopicCreation(config, policy, names);
+        features = new FeatureChanges(config);
+        ConfigChecks checks = new ConfigChecks(policy, features);
+        creation = new TopicCreation(config, checks, names);
         topics = new TopicChanges(config, names, creation);
-        configs = new ConfigAlterations(policy);
+        configs = new ConfigAlterations(checks);
         TopicRules rules = new TopicRules(policy);
         sessions = new Sessions(config.liveness());
         ReplicaIndex index = new ReplicaIndex();
@@ -91,7 +93,6 @@ final class Decisions {
         elections = new Elections(rules);
         internalTopics = new InternalTopicSafeguards(config.internalTopics(), moves);
         replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);
-        features = new FeatureChanges(config);
     }
 
     /** What was drafted is void: goes back to this image. */

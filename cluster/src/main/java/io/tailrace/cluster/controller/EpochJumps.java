@@ -63,7 +63,8 @@ final class EpochJumps {
                 it.removingReplicas(),
                 it.leader(),
                 epoch + 1,
-                it.partitionEpoch() + 1);
+                it.partitionEpoch() + 1,
+                it.late());
     }
 
     private static ControllerReply refused(Errors error, String message) {

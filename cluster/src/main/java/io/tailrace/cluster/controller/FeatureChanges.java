@@ -118,6 +118,11 @@ final class FeatureChanges {
         return update.level() > now ? checkNodes(update, image) : Outcome.ok();
     }
 
+    /** Whether every node knows the first level of a feature. */
+    Outcome checkNodes(String feature, ClusterImage image) {
+        return checkNodes(new FeatureUpdate(feature, (short) 1, Downgrade.NOT_ALLOWED), image);
+    }
+
     private Outcome checkNodes(FeatureUpdate update, ClusterImage image) {
         if (update.level() <= KNOWN_TO_ALL.getOrDefault(update.feature(), (short) 0)) {
             return Outcome.ok();

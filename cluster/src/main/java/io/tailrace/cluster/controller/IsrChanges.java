@@ -73,7 +73,15 @@ final class IsrChanges {
             return defect.get();
         }
         List<Integer> wanted = change.isr().stream().map(IsrMember::nodeId).toList();
-        PartitionImage after = Leadership.next(before, wanted, Set.of(), topicRules.of(topic.get(), image));
+        List<Integer> late = before.replicas().stream()
+                .filter(it -> (wanted.contains(it) ? change.late() : before.late()).contains(it))
+                .sorted()
+                .toList();
+        if (late.containsAll(wanted) && !before.late().containsAll(late)) {
+            return Outcome.refused(Errors.INVALID_REQUEST, "Not all of the ISR " + wanted + " may sync late.");
+        }
+        PartitionImage after =
+                Leadership.next(before.withLate(late), wanted, Set.of(), topicRules.of(topic.get(), image));
         if (after.equals(before)) {
             return Outcome.ok();
         }

@@ -24,6 +24,11 @@ import java.util.function.IntPredicate;
  *
  * <p>A leader is always in the ISR, and the ISR is never empty: its last member stays in it while offline. That member stays even
  * after a crash, because no other replica is known to have more.
+ *
+ * <p><b>Late replicas</b> ({@link PartitionImage#late}) have all committed records, but some only in memory. They may lead, and
+ * they do not count towards {@code min.insync.replicas} here. One eligible replica is always not late: if the last such replica
+ * crashes, it stays in the ELR as the <em>reserve</em>. The reserve leads only after all late replicas have crashed too, and it
+ * leaves when one of them has synced.
  */
 final class Leadership {
 
@@ -101,8 +106,18 @@ final class Leadership {
         List<Integer> wanted = minus(wantedIsr, crashed);
         PartitionImage placed = reassigned(before, wanted);
         List<Integer> replicas = placed.replicas();
-        List<Integer> trusted = kept(minus(union(before.isr(), before.elr()), crashed), replicas);
+        List<Integer> eligible = kept(union(before.isr(), before.elr()), replicas);
+        List<Integer> trusted = eligible.stream()
+                .filter(it -> !crashed.contains(it) && !before.isReserve(it))
+                .toList();
         List<Integer> isr = kept(wanted, replicas);
+        List<Integer> reserve = !before.late().isEmpty() && before.late().containsAll(union(trusted, isr))
+                ? minus(eligible, before.late())
+                : List.of();
+        if (trusted.isEmpty()) {
+            trusted = reserve;
+            reserve = List.of();
+        }
         if (isr.stream().noneMatch(rules.active()::test)) {
             int heir = first(replicas, trusted, rules.active());
             if (heir == PartitionImage.NO_LEADER && rules.uncleanAllowed()) {
@@ -119,24 +134,27 @@ final class Leadership {
                 ? before.leader()
                 : first(replicas, isr, rules.active());
         PartitionImage led = placed.withIsr(isr).withLeader(leader);
-        if (isr.size() >= placed.leastInSync(rules.minInSync()) || trusted.isEmpty()) {
-            return led.withElr(List.of(), List.of());
+        if (minus(isr, before.late()).size() >= placed.leastInSync(rules.minInSync()) || trusted.isEmpty()) {
+            return led.withElr(List.of(), List.of()).withLate(kept(kept(before.late(), isr), trusted));
         }
         List<Integer> elr = minus(trusted, isr);
         List<Integer> fallen = union(before.lastKnownElr(), kept(union(before.isr(), before.elr()), crashed));
-        return led.withElr(elr, kept(minus(minus(fallen, isr), elr), replicas));
+        return led.withElr(union(elr, reserve), kept(minus(minus(fallen, isr), elr), replicas))
+                .withLate(kept(before.late(), trusted));
     }
 
     /**
      * Finishes the reassignment if all remaining replicas are in sync. The added ones are not enough: a replica that stays may be
-     * out of sync, leaving committed records on fewer than {@code min.insync.replicas}.
+     * out of sync, leaving committed records on fewer than {@code min.insync.replicas}. For the same reason none may be late.
      */
     private static PartitionImage reassigned(PartitionImage before, List<Integer> isr) {
         if (before.addingReplicas().isEmpty() && before.removingReplicas().isEmpty()) {
             return before;
         }
         List<Integer> staying = minus(before.replicas(), before.removingReplicas());
-        return isr.containsAll(staying) ? before.withReplicas(staying, List.of(), List.of()) : before;
+        return minus(isr, before.late()).containsAll(staying)
+                ? before.withReplicas(staying, List.of(), List.of())
+                : before;
     }
 
     private static Optional<PartitionImage> changed(PartitionImage before, PartitionImage after) {

@@ -106,6 +106,7 @@ public final class ReassignmentChanges {
         List<Integer> original = original(before);
         long trusted = original.stream()
                 .filter(it -> before.isr().contains(it) || before.elr().contains(it))
+                .filter(it -> !before.late().contains(it) && !before.isReserve(it))
                 .count();
         return trusted >= Math.min(minInSync, original.size())
                 ? before.withReplicas(original, List.of(), List.of())

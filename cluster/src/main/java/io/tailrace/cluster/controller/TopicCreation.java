@@ -5,7 +5,6 @@ import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.controller.scaling.WantedReplicas;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.CreatedTopic;
@@ -34,7 +33,7 @@ final class TopicCreation {
     static final int REPLICAS_PER_REQUEST_MAX = 250_000;
 
     private final ControllerConfig config;
-    private final ConfigPolicy policy;
+    private final ConfigChecks checks;
     private final TopicNames names;
 
     /** The nodes of the last topic, and their order: it takes as long to make as there are nodes. */
@@ -44,9 +43,9 @@ final class TopicCreation {
 
     private Placement onNodes = Placement.among(List.of());
 
-    TopicCreation(ControllerConfig config, ConfigPolicy policy, TopicNames names) {
+    TopicCreation(ControllerConfig config, ConfigChecks checks, TopicNames names) {
         this.config = config;
-        this.policy = policy;
+        this.checks = checks;
         this.names = names;
     }
 
@@ -83,7 +82,7 @@ final class TopicCreation {
             }
             configs.put(entry.getKey(), entry.getValue().get());
         }
-        Outcome allowed = policy.check(ConfigTarget.topic(topic.name()), configs);
+        Outcome allowed = checks.check(ConfigTarget.topic(topic.name()), configs, draft.image());
         if (!allowed.isOk()) {
             return CreatedTopic.refused(topic.name(), allowed);
         }

@@ -241,10 +241,18 @@ public sealed interface ControllerRequest {
      * @param leaderEpoch the epoch that the asking node leads in
      * @param partitionEpoch of the image that {@code isr} was made from: compared and set
      * @param isr with the leader in it, without duplicates
+     * @param late members of {@code isr} that may be late ({@link LateSyncs}); the others have all committed records on disk
      */
-    record IsrChange(Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr) {
+    record IsrChange(
+            Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late) {
         public IsrChange {
             isr = List.copyOf(isr);
+            late = List.copyOf(late);
+        }
+
+        /** Without late replicas. */
+        public IsrChange(Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr) {
+            this(topicId, partition, leaderEpoch, partitionEpoch, isr, List.of());
         }
     }
 

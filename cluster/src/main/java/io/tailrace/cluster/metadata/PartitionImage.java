@@ -17,6 +17,7 @@ import java.util.List;
  * @param leader node id, or {@link #NO_LEADER}
  * @param leaderEpoch grows by one with every change of leader, and when fetches of before are not to count any more; from 0
  * @param partitionEpoch grows by one with every change of this record; compared and set by AlterPartition
+ * @param late members of ISR and ELR that may have committed records in memory only ({@link LateSyncs}), in ascending order
  */
 public record PartitionImage(
         int index,
@@ -28,7 +29,8 @@ public record PartitionImage(
         List<Integer> removingReplicas,
         int leader,
         int leaderEpoch,
-        int partitionEpoch) {
+        int partitionEpoch,
+        List<Integer> late) {
 
     /** The leader of a partition that has none. */
     public static final int NO_LEADER = -1;
@@ -55,6 +57,41 @@ public record PartitionImage(
         lastKnownElr = List.copyOf(lastKnownElr);
         addingReplicas = List.copyOf(addingReplicas);
         removingReplicas = List.copyOf(removingReplicas);
+        late = List.copyOf(late);
+    }
+
+    /** A partition without late replicas. */
+    public PartitionImage(
+            int index,
+            List<Integer> replicas,
+            List<Integer> isr,
+            List<Integer> elr,
+            List<Integer> lastKnownElr,
+            List<Integer> addingReplicas,
+            List<Integer> removingReplicas,
+            int leader,
+            int leaderEpoch,
+            int partitionEpoch) {
+        this(
+                index,
+                replicas,
+                isr,
+                elr,
+                lastKnownElr,
+                addingReplicas,
+                removingReplicas,
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                List.of());
+    }
+
+    /**
+     * Whether the replica has crashed or failed, and stays in the ELR only because all other eligible replicas are late. It leads
+     * if they crash too.
+     */
+    public boolean isReserve(int node) {
+        return elr.contains(node) && lastKnownElr.contains(node);
     }
 
     /**
@@ -77,7 +114,8 @@ public record PartitionImage(
                 removingReplicas,
                 leader,
                 leaderEpoch,
-                partitionEpoch);
+                partitionEpoch,
+                late);
     }
 
     /** This partition with another leader; epochs as they are. */
@@ -92,7 +130,8 @@ public record PartitionImage(
                 removingReplicas,
                 changed,
                 leaderEpoch,
-                partitionEpoch);
+                partitionEpoch,
+                late);
     }
 
     /** This partition with other eligible leader replicas. */
@@ -107,13 +146,30 @@ public record PartitionImage(
                 removingReplicas,
                 leader,
                 leaderEpoch,
-                partitionEpoch);
+                partitionEpoch,
+                late);
+    }
+
+    /** This partition with other late replicas. */
+    public PartitionImage withLate(List<Integer> changed) {
+        return new PartitionImage(
+                index,
+                replicas,
+                isr,
+                elr,
+                lastKnownElr,
+                addingReplicas,
+                removingReplicas,
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                changed);
     }
 
     /** This partition with other replicas, and with no reassignment unless the arguments describe one. */
     public PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
         return new PartitionImage(
-                index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch);
+                index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch, late);
     }
 
     /**
@@ -141,6 +197,7 @@ public record PartitionImage(
                 removingReplicas,
                 leader,
                 nextLeaderEpoch,
-                before.partitionEpoch + 1);
+                before.partitionEpoch + 1,
+                late);
     }
 }

@@ -6,8 +6,24 @@ package io.tailrace.cluster.replication;
  * newer one with UNKNOWN_LEADER_EPOCH.
  *
  * @param leaderEpoch that the follower believes in
- * @param fetchOffset where the follower's disk ends; whatever is below is durable there
+ * @param fetchOffset where the follower's log ends
  * @param lastFetchedEpoch the epoch of the last record that the follower has, or -1 (KIP-595)
  * @param logStartOffset where the follower's log starts: what it has deleted (KIP-107)
+ * @param syncedOffset the end of what is durable on the follower; below {@code fetchOffset} only if the follower is late
  */
-public record FetchPosition(int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset) {}
+public record FetchPosition(
+        int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset, long syncedOffset) {
+
+    /** Of a follower whose whole log is durable. */
+    public FetchPosition(int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset) {
+        this(leaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, fetchOffset);
+    }
+
+    /** Whether both ask for the same records. A response repeats a position without its synced offset. */
+    boolean asksTheSameAs(FetchPosition other) {
+        return leaderEpoch == other.leaderEpoch
+                && fetchOffset == other.fetchOffset
+                && lastFetchedEpoch == other.lastFetchedEpoch
+                && logStartOffset == other.logStartOffset;
+    }
+}

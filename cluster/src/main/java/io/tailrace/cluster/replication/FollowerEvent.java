@@ -6,8 +6,16 @@ import org.apache.kafka.common.protocol.Errors;
 /** What a {@link FollowerReplica} takes in. */
 public sealed interface FollowerEvent {
 
-    /** Another node leads from now on; older epochs, and one that is followed already, are ignored. */
-    record Followed(int leaderId, int leaderEpoch) implements FollowerEvent {}
+    /**
+     * Another node leads from now on. An older epoch is ignored; in the current epoch only {@code late} can change.
+     *
+     * @param late whether this replica fetches again before its writes are synced
+     */
+    record Followed(int leaderId, int leaderEpoch, boolean late) implements FollowerEvent {
+        public Followed(int leaderId, int leaderEpoch) {
+            this(leaderId, leaderEpoch, false);
+        }
+    }
 
     /** There is no leader to follow: this node leads, the partition has no leader, or the replica is gone. */
     record Unfollowed() implements FollowerEvent {}

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a leader knows of one follower, from its fetches.
  *
- * <p>A follower asks for the offset at which its disk ends. It is <em>caught up</em> at the latest time at which it had all that the leader had
+ * <p>A follower asks for the offset at which its log ends. It is <em>caught up</em> at the latest time at which it had all that the leader had
  * then: a fetch at the leader's end says so of all the time until the leader writes more, a fetch at what was the leader's end at the fetch before says so
  * of that time. So a follower that keeps reading at the pace of the producers stays in sync though it never stands at the end, and one that has nothing to read
  * need not fetch to stay so.
@@ -16,6 +16,7 @@ final class FollowerProgress {
     private static final long NEVER = Long.MIN_VALUE / 2;
 
     private long endOffset = -1;
+    private long syncedOffset = -1;
     private long logStartOffset = -1;
     private long brokerEpoch = -1;
     private long lastCaughtUpMs;
@@ -34,9 +35,14 @@ final class FollowerProgress {
         lastCaughtUpMs = inSync ? nowMs : NEVER;
     }
 
-    /** The end (exclusive) of what is on its disk, or -1 if it has not fetched in this leader epoch. */
+    /** The end (exclusive) of its log, or -1 if it has not fetched in this leader epoch. */
     long endOffset() {
         return endOffset;
+    }
+
+    /** The end (exclusive) of what is on its disk, or -1 if it has not fetched in this leader epoch. */
+    long syncedOffset() {
+        return syncedOffset;
     }
 
     /** What it has deleted: where its log starts, or -1 if it has not fetched in this leader epoch. */
@@ -58,6 +64,7 @@ final class FollowerProgress {
             lastCaughtUpMs = brokerEpoch < 0 ? lastCaughtUpMs : NEVER;
             brokerEpoch = fetch.brokerEpoch();
             endOffset = -1;
+            syncedOffset = -1;
             logStartOffset = -1;
             leaderEndAtLastFetch = -1;
         }
@@ -69,6 +76,7 @@ final class FollowerProgress {
             lastCaughtUpMs = Math.max(lastCaughtUpMs, lastFetchMs);
         }
         endOffset = Math.max(endOffset, fetchOffset); // the network may bring an earlier fetch late
+        syncedOffset = Math.max(syncedOffset, fetch.syncedOffset());
         logStartOffset = Math.max(logStartOffset, fetch.logStartOffset());
         leaderEndAtLastFetch = leaderEndOffset;
         lastFetchMs = nowMs;

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * is beyond (KIP-101, KIP-279, KIP-595). It never truncates for another reason: not to the high watermark, not at start.
  *
  * <p><b>What a fetch offset says.</b> It is the end of what is on this replica's disk: the leader counts the replica in the high watermark up to
- * there. So a position is handed out only when all that is written is durable.
+ * there. So a position is handed out only when all that is written is durable. A <em>late</em> follower does not wait for that. Its position
+ * has a second offset, the end of what is synced, and the leader decides which one counts.
  *
  * <p><b>Divergence goes first.</b> The rest of a response that reports divergence is ignored: its high watermark belongs to
  * records that this replica does not have (KAFKA-14704). After truncating, the follower fetches again until the histories meet;
@@ -53,6 +54,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private State state = State.IDLE;
     private int leaderId = -1;
     private int leaderEpoch = -1;
+    private boolean late;
     private long readyAtMs;
     private @Nullable FetchPosition asked;
 
@@ -97,6 +99,11 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return state == State.SYNCING;
     }
 
+    /** Whether no fetch waits for the log's syncs, so that the host may put them off. */
+    public boolean isLate() {
+        return late;
+    }
+
     /** Whether the position was sent to the leader, which responds when it has new data. */
     public boolean isAsking() {
         return state == State.ASKED;
@@ -109,10 +116,12 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
 
     /** What to ask the leader next; empty while an answer, a sync or the end of a pause is awaited. */
     public Optional<FetchPosition> position(long nowMs) {
-        return state == State.READY && nowMs >= readyAtMs
-                ? Optional.of(
-                        new FetchPosition(leaderEpoch, log.durableEndOffset(), log.latestEpoch(), log.logStartOffset()))
-                : Optional.empty();
+        if (state != State.READY || nowMs < readyAtMs) {
+            return Optional.empty();
+        }
+        long synced = log.durableEndOffset();
+        return Optional.of(new FetchPosition(
+                leaderEpoch, late ? log.logEndOffset() : synced, log.latestEpoch(), log.logStartOffset(), synced));
     }
 
     /** When {@link #position} may have an answer by the passing of time alone; Long.MAX_VALUE if never. */
@@ -125,9 +134,11 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return switch (event) {
             case FollowerEvent.Followed followed -> onFollowed(followed, nowMs);
             case FollowerEvent.Unfollowed unfollowed -> {
+                boolean owesSync = late && hasUnsynced();
+                late = false;
                 state = State.IDLE;
                 asked = null;
-                yield List.of();
+                yield owesSync ? List.of(new FollowerEffect.Sync()) : List.of();
             }
             case FollowerEvent.Asked sent -> onAsked(sent.position());
             case FollowerEvent.Answered answered ->
@@ -148,8 +159,17 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     private List<FollowerEffect> onFollowed(FollowerEvent.Followed followed, long nowMs) {
-        if (followed.leaderEpoch() < leaderEpoch || (followed.leaderEpoch() == leaderEpoch && isFollowing())) {
+        if (followed.leaderEpoch() < leaderEpoch) {
             return List.of();
+        }
+        boolean wasLate = late;
+        late = followed.late();
+        if (followed.leaderEpoch() == leaderEpoch && isFollowing()) {
+            if (late == wasLate || (late ? state != State.SYNCING : !hasUnsynced())) {
+                return List.of();
+            }
+            asked = null; // the leader waits for a position with a higher synced offset
+            return settle();
         }
         leaderId = followed.leaderId();
         leaderEpoch = followed.leaderEpoch();
@@ -159,9 +179,13 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return settle();
     }
 
-    /** Ready if all that is written is durable; else it has to be first. */
+    private boolean hasUnsynced() {
+        return log.durableEndOffset() < log.logEndOffset();
+    }
+
+    /** Ready if the follower is late, or if all that is written is durable; else it has to be first. */
     private List<FollowerEffect> settle() {
-        if (log.durableEndOffset() < log.logEndOffset()) {
+        if (!late && hasUnsynced()) {
             state = State.SYNCING;
             return List.of(new FollowerEffect.Sync());
         }
@@ -178,7 +202,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     private boolean isAwaited(FetchPosition position) {
-        return state == State.ASKED && position.equals(asked);
+        return state == State.ASKED && asked != null && position.asksTheSameAs(asked);
     }
 
     private List<FollowerEffect> pause(long nowMs) {

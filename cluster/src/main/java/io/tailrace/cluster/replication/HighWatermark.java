@@ -2,8 +2,8 @@
 package io.tailrace.cluster.replication;
 
 /**
- * The end (exclusive) of what is committed of a partition, as far as this replica knows: every record below it is on the disk of every
- * in-sync replica. The truth may be further on, never further back.
+ * The end (exclusive) of what is committed of a partition, as far as this replica knows: every record below it is on every
+ * in-sync replica, and on its disk unless it is late. The truth may be further on, never further back.
  *
  * <p>A replica keeps it when it changes from follower to leader and back: what was committed once stays so. It falls only with a truncation
  * below it, which an unclean election alone can bring about.

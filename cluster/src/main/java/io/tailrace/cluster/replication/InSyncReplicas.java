@@ -12,14 +12,24 @@ import org.jspecify.annotations.Nullable;
  * <p>While a proposal is on its way the controller may or may not have taken it, and may elect from either. So what counts is the
  * <em>maximal</em> set, both together: a record is committed when all of these have it (KIP-497). The next proposal waits for the fate of the
  * last one.
+ *
+ * <p>For late replicas the <em>minimal</em> set counts: the controller may rely on the disk of a replica unless both lists have it.
  */
 final class InSyncReplicas {
 
-    private List<Integer> committed;
+    private final List<Integer> committed;
     private @Nullable List<Integer> proposed;
 
-    InSyncReplicas(List<Integer> committed) {
+    private final List<Integer> late;
+
+    /** Equal to {@link #late} unless a pending proposal changes it. */
+    private List<Integer> proposedLate;
+
+    /** @param late some of {@code committed} */
+    InSyncReplicas(List<Integer> committed, List<Integer> late) {
         this.committed = List.copyOf(committed);
+        this.late = late;
+        this.proposedLate = late;
     }
 
     List<Integer> committed() {
@@ -45,6 +55,25 @@ final class InSyncReplicas {
         return committed.size() < minimum;
     }
 
+    /** Whether fewer replicas than the minimum are known to have every committed record on disk. */
+    boolean hasFewerDisksThan(int minimum) {
+        return committed.size() - late.size() < minimum;
+    }
+
+    /** Whether the controller does not rely on this node's disk, whatever becomes of the proposal. */
+    boolean isSurelyLate(int nodeId) {
+        return !late.isEmpty() && late.contains(nodeId) && proposedLate.contains(nodeId);
+    }
+
+    List<Integer> proposedLate() {
+        return proposedLate;
+    }
+
+    void proposeLate(List<Integer> nodeIds) {
+        proposed = committed;
+        proposedLate = nodeIds;
+    }
+
     void proposeWith(int nodeId) {
         proposed = Stream.concat(committed.stream(), Stream.of(nodeId)).toList();
     }
@@ -53,14 +82,9 @@ final class InSyncReplicas {
         proposed = committed.stream().filter(it -> !nodeIds.contains(it)).toList();
     }
 
-    /** What the controller committed, the proposal or something else in its place. */
-    void settle(List<Integer> decided) {
-        committed = List.copyOf(decided);
-        proposed = null;
-    }
-
     /** The controller has said that it did not and will not take the proposal. */
     void drop() {
         proposed = null;
+        proposedLate = late;
     }
 }

@@ -30,11 +30,18 @@ public sealed interface LeaderEffect<T> {
      * @param leaderEpoch compared by the controller
      * @param partitionEpoch compared by the controller, and set
      * @param inSyncReplicas the leader among them
+     * @param late those that may confirm records before they sync them
      */
-    record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas)
+    record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late)
             implements LeaderEffect<T> {
         public AlterIsr {
             inSyncReplicas = List.copyOf(inSyncReplicas);
+            late = List.copyOf(late);
+        }
+
+        /** Without late replicas. */
+        public AlterIsr(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas) {
+            this(leaderEpoch, partitionEpoch, inSyncReplicas, List.of());
         }
     }
 

@@ -48,10 +48,11 @@ public sealed interface LeaderEvent<T> {
      *
      * @param brokerEpoch of the follower's node
      * @param leaderEpoch that the follower believes in; only the current one counts
-     * @param fetchOffset where its disk ends (exclusive)
+     * @param fetchOffset where its log ends (exclusive)
      * @param logEndOffset of the local log at this moment
      * @param logStartOffset of the follower's log
      * @param keeping what is needed to keep the position; null if the follower has to be answered whatever comes
+     * @param syncedOffset where its disk ends (exclusive)
      */
     record FollowerFetched<T>(
             int nodeId,
@@ -60,8 +61,21 @@ public sealed interface LeaderEvent<T> {
             long fetchOffset,
             long logEndOffset,
             long logStartOffset,
-            @Nullable Keeping keeping)
+            @Nullable Keeping keeping,
+            long syncedOffset)
             implements LeaderEvent<T> {
+
+        /** Of a follower whose whole log is durable. */
+        public FollowerFetched(
+                int nodeId,
+                long brokerEpoch,
+                int leaderEpoch,
+                long fetchOffset,
+                long logEndOffset,
+                long logStartOffset,
+                @Nullable Keeping keeping) {
+            this(nodeId, brokerEpoch, leaderEpoch, fetchOffset, logEndOffset, logStartOffset, keeping, fetchOffset);
+        }
 
         /** Of a follower that has to be answered. */
         public FollowerFetched(

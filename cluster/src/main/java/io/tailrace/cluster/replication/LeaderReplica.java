@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Two promises.</b> An acknowledged record is not lost while the requested number of replicas survives. A record that a
  * reader has seen does not disappear. Both rest on the high watermark: every record below it is on the disk of every in-sync
- * replica.
+ * replica, except the late ones.
  *
  * <p><b>When a batch counts.</b> With acks=0 at once, without a response. With acks=1 when it is durable here. With acks=all when
  * the high watermark has passed it. Durable means synced, unless the topic opted out ({@code flush.messages}).
@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * {@code replica.lag.time.max.ms}. It proposes to add one that has fetched in this epoch, since its last start, at or above both
  * the high watermark and the epoch's start (KAFKA-7128, KAFKA-15221). Proposals go to the controller one at a time, and count
  * only when they come back in an image.
+ *
+ * <p><b>Late replicas</b> count with what they have written, once the controller lists them. The high watermark stands still while
+ * fewer than {@code min.insync.replicas} in-sync replicas are not late. The leader proposes to take a replica off the list when it
+ * has synced all committed records.
  *
  * <p><b>Kept positions.</b> A follower in a fetch session does not repeat its position while it is in sync, has the whole log,
  * and knows that all of it is committed. Any later change causes {@link LeaderEffect.Answer}, so the follower gets a response and
@@ -71,7 +75,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
 
     private boolean leading;
     private ReplicaSet replicas = NONE;
-    private InSyncReplicas inSync = new InSyncReplicas(List.of());
+    private InSyncReplicas inSync = new InSyncReplicas(List.of(), List.of());
 
     /** The proposal that is pending is to be sent, again or at last. */
     private boolean proposalUnsent;
@@ -211,6 +215,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         durableEndOffset = Math.max(durableEndOffset, synced.durableEndOffset());
         List<LeaderEffect<T>> effects = new ArrayList<>();
         advance(effects, nowMs);
+        proposeLate(effects);
         awaitingDisk.passed(durableEndOffset, ticket -> effects.add(new LeaderEffect.Acknowledge<>(ticket)));
         return effects;
     }
@@ -230,12 +235,13 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         followers = new TreeMap<>(); // nothing that was fetched in another epoch counts in this one
         follow(elected.replicas(), nowMs);
         advance(effects, nowMs);
+        proposeLate(effects);
         return effects;
     }
 
     private void follow(ReplicaSet changed, long nowMs) {
         replicas = changed;
-        inSync = new InSyncReplicas(changed.inSyncReplicas());
+        inSync = new InSyncReplicas(changed.inSyncReplicas(), changed.late());
         proposalUnsent = false;
         proposalLost = false;
         followers.keySet().retainAll(changed.replicas());
@@ -262,6 +268,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                     ticket -> effects.add(new LeaderEffect.Refuse<>(ticket, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND)));
         }
         advance(effects, nowMs);
+        proposeLate(effects);
         return effects;
     }
 
@@ -277,6 +284,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             effects.add(proposal());
         }
         advance(effects, nowMs);
+        proposeLate(effects);
         LeaderEvent.Keeping keeping = fetched.keeping();
         if (keeping != null && hasNothingToSay(fetched, follower, keeping)) {
             follower.keep(keeping.session(), keeping.lastFetchedEpoch());
@@ -290,6 +298,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         long end = fetched.logEndOffset();
         return fetched.fetchOffset() == end
                 && follower.endOffset() == end
+                && fetched.syncedOffset() == end
                 && follower.logStartOffset() == fetched.logStartOffset()
                 && highWatermark.offset() == end
                 && keeping.highWatermark() == end
@@ -318,11 +327,27 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private boolean mayJoin(int follower, FollowerProgress progress) {
-        return !inSync.isPending()
-                && !inSync.mayHold(follower)
-                && progress.endOffset() >= highWatermark.offset()
-                && progress.endOffset() >= epochStartOffset
-                && replicas.isEligible(follower, progress.brokerEpoch());
+        return !inSync.isPending() && !inSync.mayHold(follower) && hasSyncedCommitted(follower, progress);
+    }
+
+    /** @param progress null for this node */
+    private boolean hasSyncedCommitted(int node, @Nullable FollowerProgress progress) {
+        long committed = Math.max(highWatermark.offset(), epochStartOffset);
+        return progress == null
+                ? durableEndOffset >= committed
+                : progress.syncedOffset() >= committed && replicas.isEligible(node, progress.brokerEpoch());
+    }
+
+    /** Proposes the wanted late replicas, when all that leave the list have synced. */
+    private void proposeLate(List<LeaderEffect<T>> effects) {
+        List<Integer> wanted = replicas.wantedLate();
+        if ((wanted.isEmpty() && replicas.late().isEmpty()) || inSync.isPending() || wanted.equals(replicas.late())) {
+            return;
+        }
+        if (replicas.late().stream().allMatch(it -> wanted.contains(it) || hasSyncedCommitted(it, followers.get(it)))) {
+            inSync.proposeLate(wanted);
+            effects.add(proposal());
+        }
     }
 
     private List<LeaderEffect<T>> onTicked(long logEndOffset, long nowMs) {
@@ -337,19 +362,20 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             proposalUnsent = false;
             effects.add(proposal());
         } else if (!inSync.isPending()) {
-            List<Integer> late = inSync.committed().stream()
-                    .filter(replica -> isLate(followers.get(replica), logEndOffset, nowMs))
+            List<Integer> lagging = inSync.committed().stream()
+                    .filter(replica -> isLagging(followers.get(replica), logEndOffset, nowMs))
                     .toList();
-            if (!late.isEmpty()) {
-                inSync.proposeWithout(late);
+            if (!lagging.isEmpty()) {
+                inSync.proposeWithout(lagging);
                 effects.add(proposal());
             }
         }
         advance(effects, nowMs); // a follower that it waited for may have fallen back
+        proposeLate(effects);
         return effects;
     }
 
-    private boolean isLate(@Nullable FollowerProgress follower, long logEndOffset, long nowMs) {
+    private boolean isLagging(@Nullable FollowerProgress follower, long logEndOffset, long nowMs) {
         return follower != null && !follower.isCaughtUp(logEndOffset, nowMs, replicaLagMaxMs);
     }
 
@@ -363,7 +389,8 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 replicas.partitionEpoch(),
                 proposed.stream()
                         .map(node -> new LeaderEffect.InSyncReplica(node, brokerEpoch(node)))
-                        .toList());
+                        .toList(),
+                inSync.proposedLate());
     }
 
     private long brokerEpoch(int node) {
@@ -439,14 +466,17 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private void advance(List<LeaderEffect<T>> effects, long nowMs) {
-        if (inSync.isBelow(replicas.minInSyncReplicas())) {
+        if (inSync.hasFewerDisksThan(replicas.minInSyncReplicas())) {
             return;
         }
         long committed = durableEndOffset;
         for (Map.Entry<Integer, FollowerProgress> entry : followers.entrySet()) {
             FollowerProgress follower = entry.getValue();
-            if (inSync.mayHold(entry.getKey()) || isAboutToJoin(entry.getKey(), follower, nowMs)) {
+            int node = entry.getKey();
+            if (inSync.isSurelyLate(node) && replicas.wantedLate().contains(node)) {
                 committed = Math.min(committed, follower.endOffset());
+            } else if (inSync.mayHold(node) || isAboutToJoin(node, follower, nowMs)) {
+                committed = Math.min(committed, follower.syncedOffset());
             }
         }
         if (highWatermark.advanceTo(committed)) {

@@ -4,6 +4,7 @@ package io.tailrace.cluster.replication;
 import io.tailrace.cluster.machine.Machine;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicDifference;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -158,7 +159,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         boolean isTrusted = known.isr().contains(nodeId) || known.elr().contains(nodeId);
         boolean othersAreTrusted = known.isr().stream().anyMatch(it -> it != nodeId)
                 || known.elr().stream().anyMatch(it -> it != nodeId);
-        return (isTrusted && othersAreTrusted)
+        return (isTrusted && othersAreTrusted && !known.isReserve(nodeId))
                 || (!isReadable && known.leader() == nodeId)
                 || (isCorrupt && isLedWithoutTrustInThis(known));
     }
@@ -411,7 +412,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
             effects.add(
                     now.leader() == PartitionImage.NO_LEADER
                             ? new RoleEffect.StandBy(partition)
-                            : new RoleEffect.Follow(partition, now.leader(), now.leaderEpoch()));
+                            : new RoleEffect.Follow(partition, now.leader(), now.leaderEpoch(), isLate(topic, now)));
         } else if (now.leaderEpoch() > open.getOrDefault(partition, NOT_LEADING)) {
             open.put(partition, now.leaderEpoch());
             effects.add(new RoleEffect.Lead(partition, replicas(topic, now)));
@@ -420,14 +421,28 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         }
     }
 
+    /** A listed replica syncs at once as soon as its leader needs that, so that it can leave the list. */
+    private boolean isLate(TopicImage topic, PartitionImage partition) {
+        return partition.late().contains(nodeId)
+                && LateSyncs.wanted(topic, partition, leastInSync(topic, partition))
+                        .contains(nodeId);
+    }
+
+    private int leastInSync(TopicImage topic, PartitionImage partition) {
+        return partition.leastInSync(minInSyncReplicas.applyAsInt(image, topic));
+    }
+
     private ReplicaSet replicas(TopicImage topic, PartitionImage partition) {
+        int leastInSync = leastInSync(topic, partition);
         return new ReplicaSet(
                 partition.leaderEpoch(),
                 partition.partitionEpoch(),
                 partition.replicas(),
                 partition.isr(),
-                partition.leastInSync(minInSyncReplicas.applyAsInt(image, topic)),
-                brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs));
+                leastInSync,
+                brokerEpochs.computeIfAbsent(partition.replicas(), this::brokerEpochs),
+                partition.late().stream().filter(partition.isr()::contains).toList(),
+                LateSyncs.wanted(topic, partition, leastInSync));
     }
 
     private Map<Integer, Long> brokerEpochs(List<Integer> replicas) {

@@ -15,6 +15,8 @@ import java.util.Map;
  * @param minInSyncReplicas {@code min.insync.replicas} of the topic, at most the number of its replicas
  * @param brokerEpochs of the replicas that are registered, not fenced and not shutting down; only these may join the in-sync
  *     replicas (KIP-903)
+ * @param late the in-sync replicas that the metadata log lists as late, in ascending order
+ * @param wantedLate those that should be late, in ascending order
  */
 public record ReplicaSet(
         int leaderEpoch,
@@ -22,12 +24,35 @@ public record ReplicaSet(
         List<Integer> replicas,
         List<Integer> inSyncReplicas,
         int minInSyncReplicas,
-        Map<Integer, Long> brokerEpochs) {
+        Map<Integer, Long> brokerEpochs,
+        List<Integer> late,
+        List<Integer> wantedLate) {
 
     public ReplicaSet {
         replicas = List.copyOf(replicas);
         inSyncReplicas = List.copyOf(inSyncReplicas);
         brokerEpochs = Map.copyOf(brokerEpochs);
+        late = List.copyOf(late);
+        wantedLate = List.copyOf(wantedLate);
+    }
+
+    /** Without late replicas. */
+    public ReplicaSet(
+            int leaderEpoch,
+            int partitionEpoch,
+            List<Integer> replicas,
+            List<Integer> inSyncReplicas,
+            int minInSyncReplicas,
+            Map<Integer, Long> brokerEpochs) {
+        this(
+                leaderEpoch,
+                partitionEpoch,
+                replicas,
+                inSyncReplicas,
+                minInSyncReplicas,
+                brokerEpochs,
+                List.of(),
+                List.of());
     }
 
     /** Whether this start of a node, and no other one, may be in sync. */

@@ -30,7 +30,11 @@ public sealed interface RoleEffect {
     record LeadOn(TopicIdPartition partition, ReplicaSet replicas) implements OnOpen {}
 
     /** Do not lead, and copy from the leader. Repeated without a change; following the same leader on is right. */
-    record Follow(TopicIdPartition partition, int leaderId, int leaderEpoch) implements OnOpen {}
+    record Follow(TopicIdPartition partition, int leaderId, int leaderEpoch, boolean late) implements OnOpen {
+        public Follow(TopicIdPartition partition, int leaderId, int leaderEpoch) {
+            this(partition, leaderId, leaderEpoch, false);
+        }
+    }
 
     /** Neither lead nor follow: the partition has no leader. */
     record StandBy(TopicIdPartition partition) implements OnOpen {}

@@ -26,6 +26,7 @@ class ReplicaCodecTest {
             new ReplicaMessage.Fetch(
                     7, 1L << 40, 500, 1 << 20, null, List.of(part(0, 0, 0, -1), part(5, 9, 1L << 50, 8))),
             new ReplicaMessage.Fetch(7, 3, 0, 0, null, List.of()),
+            new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(4, 6), List.of(part(0, 0, 9, -1, 3), unsynced())),
             new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(1L << 40, 6), List.of(part(5, 9, 1L << 50, 8, 70))),
             new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(0, 1), List.of()),
             new ReplicaMessage.Fetched(
@@ -43,6 +44,19 @@ class ReplicaCodecTest {
                     new ReplicaMessage.Result(
                             new FetchAnswer(Errors.NONE, 90, 4, new EpochEnd(3, 60), -1), ByteBuffer.allocate(0)))),
             new ReplicaMessage.Release(3));
+
+    private static ReplicaMessage.Part unsynced() {
+        return new ReplicaMessage.Part(new Uuid(11, 12), 1, new FetchPosition(2, 90, 2, 0, 70), 80);
+    }
+
+    /** An older leader rejects the kind, and so never takes a written offset for a synced one. */
+    @Test
+    void aFetchWithUnsyncedRecordsHasAKindOfItsOwn() {
+        ReplicaMessage.Fetch first = new ReplicaMessage.Fetch(7, 3, 500, 9, new FetchNumber(4, 0), List.of(unsynced()));
+
+        assertThat(ReplicaCodec.encode(first).get()).isEqualTo((byte) 10);
+        assertThat(ReplicaCodec.decode(ReplicaCodec.encode(first))).isEqualTo(first);
+    }
 
     private static ReplicaMessage.Part part(int partition, int epoch, long offset, int lastEpoch) {
         return part(partition, epoch, offset, lastEpoch, -1);

@@ -61,6 +61,9 @@ final class ChaosRun {
     private static final Map<String, String> TOPIC_CONFIG =
             Map.of("min.insync.replicas", "2", "segment.bytes", "1048576", "segment.ms", "5000");
 
+    /** Whether the topic has late syncs. */
+    static final boolean LATE = Boolean.getBoolean("tailrace.chaos.late");
+
     private final Path dir;
     private final Site site;
     private final List<Fault> faults;
@@ -153,9 +156,13 @@ final class ChaosRun {
     }
 
     private static boolean create(ClusterView view) throws Exception {
+        Map<String, String> configs = new HashMap<>(TOPIC_CONFIG);
+        if (LATE) {
+            configs.put("follower.late.sync.enable", "true");
+        }
         try {
             view.admin()
-                    .createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) NODES).configs(TOPIC_CONFIG)))
+                    .createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) NODES).configs(configs)))
                     .all()
                     .get(10, TimeUnit.SECONDS);
             return true;

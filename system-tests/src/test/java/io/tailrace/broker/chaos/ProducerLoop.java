@@ -35,6 +35,9 @@ final class ProducerLoop extends ClientLoop {
     /** Enough that segments of a megabyte close after half a minute. */
     private static final int RECORD_BYTES_MAX = 5_000;
 
+    /** Too large for the journal, so that a late follower defers the sync. */
+    private static final int LARGE_BYTES = 70_000;
+
     /** Numbers of producer objects, and values, of all producers of the process. */
     static final AtomicInteger PRODUCERS = new AtomicInteger();
 
@@ -108,7 +111,8 @@ final class ProducerLoop extends ClientLoop {
             KafkaProducer<Void, ByteBuffer> producer, int id, long sequence, Semaphore room, boolean[] unusable) {
         TopicPartition to = partitions.get(random.nextInt(partitions.size()));
         long value = VALUES.incrementAndGet();
-        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + random.nextInt(RECORD_BYTES_MAX));
+        boolean isLarge = ChaosRun.LATE && random.nextInt(20) == 0;
+        ByteBuffer bytes = ByteBuffer.allocate(isLarge ? LARGE_BYTES : Long.BYTES + random.nextInt(RECORD_BYTES_MAX));
         bytes.putLong(value).rewind();
         long beganMs = history.nowMs();
         try {

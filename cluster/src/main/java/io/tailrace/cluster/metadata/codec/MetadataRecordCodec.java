@@ -66,6 +66,7 @@ import org.apache.kafka.common.resource.ResourceType;
  *              0x01 isr, 0x02 elr, 0x04 last known elr, 0x08 adding, 0x10 removing    each a list; absent: isr is replicas, others empty
  *              0x20 leader varint                               absent: the first replica
  *              0x40 leader epoch uvarint, partition epoch uvarint      absent: both 0
+ *              0x80 late replicas, a list                       absent: none
  * list      := count, varint*     text := bytes uvarint, UTF-8     uuid := 16 bytes, big-endian     count := uvarint
  * uvarint   := base 128, least significant group first     varint := zigzag, then uvarint
  * </pre>

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.metadata.codec;
 
-import io.tailrace.cluster.metadata.MetadataFormatException;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.List;
 
-/** The {@code partition} of {@link MetadataRecordCodec}'s grammar: what is as in a new partition takes no byte. */
+/**
+ * The {@code partition} of {@link MetadataRecordCodec}'s grammar: what is as in a new partition takes no byte.
+ *
+ * <p>All flags are in use, so another field needs a new record version. Releases without late replicas stop at that flag.
+ */
 final class PartitionCodec {
 
     private static final int ISR = 0x01;
@@ -15,7 +18,7 @@ final class PartitionCodec {
     private static final int REMOVING = 0x10;
     private static final int LEADER = 0x20;
     private static final int EPOCHS = 0x40;
-    private static final int KNOWN = 0x7F;
+    private static final int LATE = 0x80;
 
     private PartitionCodec() {}
 
@@ -26,7 +29,8 @@ final class PartitionCodec {
                 | (it.addingReplicas().isEmpty() ? 0 : ADDING)
                 | (it.removingReplicas().isEmpty() ? 0 : REMOVING)
                 | (it.leader() == firstOf(it.replicas()) ? 0 : LEADER)
-                | (it.leaderEpoch() == 0 && it.partitionEpoch() == 0 ? 0 : EPOCHS);
+                | (it.leaderEpoch() == 0 && it.partitionEpoch() == 0 ? 0 : EPOCHS)
+                | (it.late().isEmpty() ? 0 : LATE);
         out.u8(flags);
         out.ints(it.replicas());
         writeIf(flags & ISR, it.isr(), out);
@@ -41,13 +45,11 @@ final class PartitionCodec {
             out.uvarint(it.leaderEpoch());
             out.uvarint(it.partitionEpoch());
         }
+        writeIf(flags & LATE, it.late(), out);
     }
 
     static PartitionImage read(int index, ByteReader in) {
         int flags = in.u8();
-        if ((flags & ~KNOWN) != 0) {
-            throw new MetadataFormatException("unknown partition flags " + Integer.toHexString(flags));
-        }
         List<Integer> replicas = in.ints();
         List<Integer> isr = (flags & ISR) != 0 ? in.ints() : replicas;
         List<Integer> elr = readIf(flags & ELR, in);
@@ -59,7 +61,17 @@ final class PartitionCodec {
         int leaderEpoch = epochs ? (int) in.uvarint() : 0;
         int partitionEpoch = epochs ? (int) in.uvarint() : 0;
         return new PartitionImage(
-                index, replicas, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch);
+                index,
+                replicas,
+                isr,
+                elr,
+                lastKnownElr,
+                adding,
+                removing,
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                readIf(flags & LATE, in));
     }
 
     private static int firstOf(List<Integer> replicas) {

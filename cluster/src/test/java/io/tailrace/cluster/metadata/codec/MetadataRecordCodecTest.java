@@ -83,6 +83,7 @@ class MetadataRecordCodecTest {
             new PartitionsAdded(
                     ID, List.of(PartitionImage.created(9, List.of(1)), PartitionImage.created(10, List.of(2)))),
             new PartitionChanged(ID, EVERYTHING),
+            new PartitionChanged(ID, EVERYTHING.withLate(List.of(2))),
             new ConfigChanged(ConfigTarget.brokerDefaults(), Map.of("k", "v"), List.of("x", "y")),
             new ConfigChanged(ConfigTarget.group("g"), Map.of(), List.of()),
             new FeatureChanged("metadata.version", (short) -1),

@@ -32,7 +32,15 @@ enum Mutant {
     /** What is corrupt is deleted as soon as nobody relies on it, in an epoch in which it has fetched. */
     COPY_ANEW_IN_THE_SAME_EPOCH,
     /** What is corrupt is deleted at once, though others rely on this replica still. */
-    COPY_ANEW_WHILE_TRUSTED;
+    COPY_ANEW_WHILE_TRUSTED,
+    /** A late follower reports what it has written as synced. */
+    LATE_COPY_CLAIMS_SYNC,
+    /** Leader and followers act on the wanted late replicas, but the controller elects as if there were none. */
+    ELECTIONS_IGNORE_LATE;
+
+    boolean needsLateSyncs() {
+        return this == LATE_COPY_CLAIMS_SYNC || this == ELECTIONS_IGNORE_LATE;
+    }
 
     /** Whether it shows only where crashes take what was counted on. */
     boolean needsForgetfulDisks() {

@@ -5,7 +5,9 @@ import io.tailrace.cluster.machine.Machine;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
 import io.tailrace.cluster.replication.ReplicaRoles;
@@ -49,7 +51,39 @@ final class MutantRoles implements Machine<RoleEvent, RoleEffect> {
                     effects.add(new RoleEffect.Open(
                             partition, roles.image().topic(SimController.TOPIC).orElseThrow(), true));
                 });
+        if (mutant == Mutant.ELECTIONS_IGNORE_LATE) {
+            effects.replaceAll(this::withWantedLate);
+        }
         return effects;
+    }
+
+    /** The role, as if the controller had listed the wanted late replicas. */
+    private RoleEffect withWantedLate(RoleEffect effect) {
+        return switch (effect) {
+            case RoleEffect.Lead it -> new RoleEffect.Lead(it.partition(), withWantedLate(it.replicas()));
+            case RoleEffect.LeadOn it -> new RoleEffect.LeadOn(it.partition(), withWantedLate(it.replicas()));
+            case RoleEffect.Follow it -> {
+                TopicImage topic = roles.image().topic(SimController.TOPIC).orElseThrow();
+                PartitionImage partition = topic.partitions().getFirst();
+                int minInSync = Integer.parseInt(topic.configs().get("min.insync.replicas"));
+                boolean late = LateSyncs.wanted(topic, partition, partition.leastInSync(minInSync))
+                        .contains(node.id());
+                yield new RoleEffect.Follow(it.partition(), it.leaderId(), it.leaderEpoch(), late);
+            }
+            default -> effect;
+        };
+    }
+
+    private static ReplicaSet withWantedLate(ReplicaSet it) {
+        return new ReplicaSet(
+                it.leaderEpoch(),
+                it.partitionEpoch(),
+                it.replicas(),
+                it.inSyncReplicas(),
+                it.minInSyncReplicas(),
+                it.brokerEpochs(),
+                it.wantedLate(),
+                it.wantedLate());
     }
 
     private boolean takesForItsOwn(ClusterImage image) {

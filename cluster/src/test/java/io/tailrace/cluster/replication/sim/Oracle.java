@@ -3,6 +3,7 @@ package io.tailrace.cluster.replication.sim;
 
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,7 @@ final class Oracle {
     private final Map<Place, Long> written = new HashMap<>();
     private final Map<String, Long> highWatermarks = new HashMap<>();
     private int acknowledged;
+    private long committedFromMemory;
 
     int acknowledged() {
         return acknowledged;
@@ -67,6 +69,24 @@ final class Oracle {
         }
     }
 
+    /** A leader commits only what is on {@code min.insync.replicas} disks. */
+    void onDisks(SimNode leader, long highWatermark, int minInSync, Collection<SimNode> nodes) {
+        long disks = nodes.stream()
+                .filter(it -> it.log().durableEndOffset() >= highWatermark)
+                .count();
+        require(
+                disks >= minInSync,
+                () -> leader.name() + " commits " + highWatermark + " on " + disks + " disks: " + nodes);
+        committedFromMemory += nodes.stream()
+                .filter(it -> it.isLate() && it.log().durableEndOffset() < highWatermark)
+                .count();
+    }
+
+    /** How often a late follower had not synced what was committed. */
+    long committedFromMemory() {
+        return committedFromMemory;
+    }
+
     void followerHighWatermark(SimNode follower, long highWatermark) {
         require(
                 highWatermark <= committed.size(),
@@ -86,15 +106,19 @@ final class Oracle {
         require(!belowHighWatermark, () -> node.name() + " truncates to " + offset + ", below its high watermark");
     }
 
-    /** Every replica that may be elected without asking has all that is committed (R2). */
+    /** Every replica that may be elected without asking has all that is committed (R2): on disk, or in memory if it is late. */
     void trusted(PartitionImage partition, Map<Integer, SimNode> nodes) {
         TreeSet<Integer> trusted = new TreeSet<>(partition.isr());
         trusted.addAll(partition.elr());
+        require(
+                trusted.containsAll(partition.late()) && !partition.late().containsAll(trusted),
+                () -> "no eligible replica is sure to survive a power cut: " + partition);
         for (int id : trusted) {
             SimNode node = nodes.get(id);
-            if (node.isWhatTheControllerKnows()) {
+            boolean late = partition.late().contains(id);
+            if (late ? !node.hasCrashedUnnoticed() : node.isWhatTheControllerKnows()) {
                 require(
-                        node.safeEndOffset() >= committed.size(),
+                        (late ? node.log().logEndOffset() : node.safeEndOffset()) >= committed.size(),
                         () -> node.name() + " is trusted (" + partition + ") and has " + node.log() + " of "
                                 + committed.size());
                 match(node, committed.size());

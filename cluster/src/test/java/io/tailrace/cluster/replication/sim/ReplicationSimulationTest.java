@@ -44,6 +44,23 @@ class ReplicationSimulationTest {
         assertThat(violations).isEmpty();
     }
 
+    /** Runs half as many seeds as the test above. */
+    @Test
+    void losesNothingWithLateSyncs() {
+        Optional<Long> one = Optional.ofNullable(Long.getLong("tailrace.sim.seed"));
+        long first = one.orElse(FIRST_SEED);
+        long fromMemory = 0;
+        for (long seed = first; seed < first + (one.isPresent() ? 1 : SEEDS / 2); seed++) {
+            fromMemory += new SimCluster(seed, Mutant.NONE, (seed & 2) != 0, true)
+                    .run()
+                    .oracle()
+                    .committedFromMemory();
+        }
+        assertThat(one.isPresent() || fromMemory > SEEDS)
+                .as("late followers were counted before their syncs")
+                .isTrue();
+    }
+
     /** Of many more that were run once, those that showed something. */
     @ParameterizedTest
     @ValueSource(longs = {2186, 3252, 3870, 5814})

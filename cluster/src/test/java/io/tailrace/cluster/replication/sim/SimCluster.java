@@ -3,8 +3,10 @@ package io.tailrace.cluster.replication.sim;
 
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -50,10 +52,16 @@ final class SimCluster {
 
     /** @param inSessions whether followers tell what changed alone; else every fetch names the partition */
     SimCluster(long seed, Mutant mutant, boolean inSessions) {
+        this(seed, mutant, inSessions, mutant.needsLateSyncs());
+    }
+
+    /** @param late whether the topic has late syncs */
+    SimCluster(long seed, Mutant mutant, boolean inSessions, boolean late) {
         this.inSessions = inSessions;
         this.seed = seed;
         this.mutant = mutant;
-        this.plan = mutant.needsForgetfulDisks() ? SimPlan.forgetful(seed) : SimPlan.of(seed);
+        this.plan =
+                late ? SimPlan.late(seed) : mutant.needsForgetfulDisks() ? SimPlan.forgetful(seed) : SimPlan.of(seed);
         this.faults = SimClock.stream(seed, 3);
         this.disk = SimClock.stream(seed, 4);
         this.cancels = SimClock.stream(seed, 11);
@@ -75,6 +83,9 @@ final class SimCluster {
                 clock.runUntil(clock.nowMs() + 300, this::check);
                 controller.createTopic(new ArrayList<>(nodes.keySet()), plan.minInSync());
                 clock.runUntil(clock.nowMs() + 50, this::check);
+            }
+            if (plan.late()) {
+                controller.configure(LateSyncs.KEY, true);
             }
             produce();
             fault();
@@ -143,6 +154,9 @@ final class SimCluster {
         if (plan.rots() && node.isUp() && faults.nextInt(4) == 0) {
             node.rot();
         }
+        if (plan.late()) {
+            lateFault();
+        }
         switch (faults.nextInt(6)) {
             case 0, 1 -> {
                 if (!node.isUp()) {
@@ -176,6 +190,29 @@ final class SimCluster {
             default -> network.heal();
         }
         clock.after(1 + faults.nextInt(2 * plan.meanFaultGapMs()), this::fault);
+    }
+
+    private void lateFault() {
+        switch (faults.nextInt(12)) {
+            case 0 -> controller.configure(LateSyncs.KEY, faults.nextInt(3) != 0);
+            case 1 -> controller.configure("min.insync.replicas", 1 + faults.nextInt(3));
+            case 2, 3 -> cutPower(0);
+            case 4 -> cutPower(300); // some nodes live long enough to be elected
+            default -> {}
+        }
+    }
+
+    /** All nodes crash within so much time, and start again in any order. */
+    private void cutPower(int withinMs) {
+        for (SimNode node : nodes.values()) {
+            int downMs = faults.nextInt(200);
+            clock.after(faults.nextInt(withinMs + 1), () -> {
+                if (faulty && node.isUp()) {
+                    node.crash();
+                }
+                clock.after(downMs, () -> restart(node));
+            });
+        }
     }
 
     /** Some nodes are to have the partition from now on, in some order. */
@@ -259,6 +296,10 @@ final class SimCluster {
 
     Mutant mutant() {
         return mutant;
+    }
+
+    Collection<SimNode> nodes() {
+        return nodes.values();
     }
 
     SimNode node(int id) {

@@ -8,11 +8,13 @@ import io.tailrace.cluster.controller.ControllerEvent;
 import io.tailrace.cluster.controller.TopicIds;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigPolicy;
+import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LogPosition;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.LeaderEffect;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The real controller on a metadata log that loses nothing and takes its time: consensus is another simulation's business. */
@@ -88,6 +91,17 @@ final class SimController {
                 reply -> {});
     }
 
+    void configure(String key, Object value) {
+        var change = new ControllerRequest.ConfigChange(
+                ControllerRequest.ConfigOperation.SET, key, Optional.of(value.toString()));
+        submit(
+                new ControllerRequest.AlterConfigs(
+                        List.of(new ControllerRequest.ConfigAlteration(ConfigTarget.topic(TOPIC), List.of(change))),
+                        false,
+                        false),
+                reply -> {});
+    }
+
     void reassign(List<Integer> replicas) {
         reassign(Optional.of(replicas));
     }
@@ -130,6 +144,14 @@ final class SimController {
                 case ControllerEffect.Fail fail -> throw new AssertionError(fail.reason());
             }
         }
+    }
+
+    static ControllerRequest.IsrChange isrChange(Uuid topicId, LeaderEffect.AlterIsr<?> alter) {
+        List<ControllerRequest.IsrMember> members = alter.inSyncReplicas().stream()
+                .map(member -> new ControllerRequest.IsrMember(member.nodeId(), member.brokerEpoch()))
+                .toList();
+        return new ControllerRequest.IsrChange(
+                topicId, 0, alter.leaderEpoch(), alter.partitionEpoch(), members, alter.late());
     }
 
     /** What became of a change of in-sync replicas. */

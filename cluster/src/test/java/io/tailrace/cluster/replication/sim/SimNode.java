@@ -57,7 +57,7 @@ final class SimNode extends SimProcess implements LocalLogs {
     private FollowerReplica follower = new FollowerReplica(log, new HighWatermark(0));
     private HighWatermark highWatermark = new HighWatermark(0);
     private List<SimLog.Entry> arrived = List.of();
-    private boolean syncing;
+    private SimSyncs syncs;
     private boolean corrupt;
     private SimSession sessions;
 
@@ -78,6 +78,10 @@ final class SimNode extends SimProcess implements LocalLogs {
         return cluster.plan().lossy() ? log.logEndOffset() : log.durableEndOffset();
     }
 
+    boolean isLate() {
+        return isUp() && follower.isLate();
+    }
+
     boolean isLeading() {
         return isUp() && leader.isLeading();
     }
@@ -93,7 +97,7 @@ final class SimNode extends SimProcess implements LocalLogs {
     void start() {
         begin();
         sessions = new SimSession(this, cluster);
-        syncing = false;
+        syncs = new SimSyncs(this, log, this::onSynced);
         corrupt = false;
         open = null;
         hostLog();
@@ -117,6 +121,7 @@ final class SimNode extends SimProcess implements LocalLogs {
         if (cluster.plan().lossy()) {
             kept = Math.max(log.logStartOffset(), end - cluster.disk().nextInt(6));
         }
+        noteCrash();
         stop();
         log.crash(kept + cluster.disk().nextInt((int) (end - kept) + 1));
     }
@@ -157,13 +162,8 @@ final class SimNode extends SimProcess implements LocalLogs {
         TopicIdPartition failed =
                 corrupt ? open : roles.unopened().stream().findFirst().orElse(null);
         if (failed != null && brokerEpoch() >= 0 && roles.isToBeReported(failed, true, corrupt)) {
-            ask(
-                    new ControllerRequest.ReportFailedReplicas(
-                            id,
-                            brokerEpoch(),
-                            List.of(new ControllerRequest.FailedReplica(failed.topicId(), failed.partition(), true))),
-                    reply -> {},
-                    () -> {});
+            var replica = new ControllerRequest.FailedReplica(failed.topicId(), failed.partition(), true);
+            ask(new ControllerRequest.ReportFailedReplicas(id, brokerEpoch(), List.of(replica)), reply -> {}, () -> {});
         }
     }
 
@@ -227,7 +227,7 @@ final class SimNode extends SimProcess implements LocalLogs {
                         && it.leaderEpoch() > follower.leaderEpoch()) {
                     log.truncate(Math.max(log.logStartOffset(), highWatermark.offset()));
                 }
-                follow(new FollowerEvent.Followed(it.leaderId(), it.leaderEpoch()));
+                follow(new FollowerEvent.Followed(it.leaderId(), it.leaderEpoch(), it.late()));
             }
             case RoleEffect.StandBy it -> giveUpRole(Errors.NOT_LEADER_OR_FOLLOWER);
             case RoleEffect.Close it -> {
@@ -310,11 +310,22 @@ final class SimNode extends SimProcess implements LocalLogs {
                 case LeaderEffect.Acknowledge<Ticket> acknowledge -> acknowledged(acknowledge.ticket());
                 case LeaderEffect.Refuse<Ticket> refuse ->
                     cluster.clock().note(refuse.ticket().value());
-                case LeaderEffect.AdvanceHighWatermark<Ticket> advance ->
-                    cluster.oracle().highWatermark(this, leader.leaderEpoch(), advance.highWatermark());
+                case LeaderEffect.AdvanceHighWatermark<Ticket> advance -> committed(advance.highWatermark());
                 case LeaderEffect.AlterIsr<Ticket> alter -> alter(alter);
                 case LeaderEffect.Answer<Ticket> answer -> sessions.onNews(answer);
             }
+        }
+    }
+
+    private void committed(long offset) {
+        boolean isNew = offset > cluster.oracle().committedEnd();
+        cluster.oracle().highWatermark(this, leader.leaderEpoch(), offset);
+        if (isNew
+                && cluster.plan().late()
+                && !cluster.plan().moves()
+                && !cluster.plan().rots()) {
+            TopicImage topic = roles.image().topic(SimController.TOPIC).orElseThrow();
+            cluster.oracle().onDisks(this, offset, minInSyncReplicas(roles.image(), topic), cluster.nodes());
         }
     }
 
@@ -335,19 +346,12 @@ final class SimNode extends SimProcess implements LocalLogs {
     }
 
     private void alter(LeaderEffect.AlterIsr<Ticket> alter) {
-        List<ControllerRequest.IsrMember> members = alter.inSyncReplicas().stream()
-                .map(member -> new ControllerRequest.IsrMember(member.nodeId(), member.brokerEpoch()))
-                .toList();
+        ControllerRequest.IsrChange change = SimController.isrChange(stored.topicId(), alter);
         if (cluster.mutant() == Mutant.SHRINK_BEFORE_COMMIT) {
-            MutantRoles.shrunk(roles.image(), alter, members).ifPresent(this::lead);
+            MutantRoles.shrunk(roles.image(), alter, change.isr()).ifPresent(this::lead);
         }
-        ControllerRequest request = new ControllerRequest.AlterPartition(
-                id,
-                roles.brokerEpoch(),
-                List.of(new ControllerRequest.IsrChange(
-                        stored.topicId(), 0, alter.leaderEpoch(), alter.partitionEpoch(), members)));
         ask(
-                request,
+                new ControllerRequest.AlterPartition(id, roles.brokerEpoch(), List.of(change)),
                 reply -> {
                     onImage(cluster.controller().image());
                     lead(new LeaderEvent.AlterIsrAnswered<>(
@@ -469,7 +473,10 @@ final class SimNode extends SimProcess implements LocalLogs {
                     position.fetchOffset(),
                     log.logEndOffset(),
                     position.logStartOffset(),
-                    position.logStartOffset() < log.logStartOffset() ? null : keeping));
+                    position.logStartOffset() < log.logStartOffset() ? null : keeping,
+                    cluster.mutant() == Mutant.LATE_COPY_CLAIMS_SYNC
+                            ? position.fetchOffset()
+                            : position.syncedOffset()));
             return keeping != null && leader.keeps(from) ? null : read(told);
         }
         return found;
@@ -501,20 +508,14 @@ final class SimNode extends SimProcess implements LocalLogs {
     // ---- the disk
 
     private void sync() {
-        if (syncing || (log.durableEndOffset() == log.logEndOffset())) {
-            return;
-        }
-        syncing = true;
-        long end = log.logEndOffset();
-        int cuts = log.cuts();
-        after(cluster.disk().nextInt(12), () -> {
-            syncing = false;
-            log.syncedTo(end, cuts);
-            lead(new LeaderEvent.Synced<>(safeEndOffset()));
-            follow(new FollowerEvent.Synced());
-            sync();
-            pump();
-        });
+        syncs.sync(follower.isLate());
+    }
+
+    private void onSynced() {
+        lead(new LeaderEvent.Synced<>(safeEndOffset()));
+        follow(new FollowerEvent.Synced());
+        sync();
+        pump();
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.Random;
  *     comes, and may find its disk full when it creates a log. Else it hears of nothing until it is registered
  * @param lossy the topic does not wait for syncs, so a crash takes acknowledged records of one replica: at most one replica is incomplete at a
  *     time then, which is what min.insync.replicas=2 is to survive (KIP-966)
+ * @param late the topic has late syncs most of the time, {@code min.insync.replicas} changes, and power cuts hit all nodes at once
  */
 record SimPlan(
         int nodes,
@@ -27,6 +28,7 @@ record SimPlan(
         boolean cancels,
         boolean rots,
         boolean hardStarts,
+        boolean late,
         double loss,
         double duplication,
         int meanFaultGapMs,
@@ -49,6 +51,7 @@ record SimPlan(
                 SimClock.stream(seed, 10).nextBoolean(),
                 !lossy && SimClock.stream(seed, 9).nextInt(3) == 0,
                 seed % 2 != 0,
+                false,
                 random.nextInt(3) == 0 ? 0.08 : 0,
                 random.nextInt(3) == 0 ? 0.1 : 0,
                 60 + random.nextInt(500),
@@ -73,10 +76,36 @@ record SimPlan(
                 false,
                 false,
                 false,
+                false,
                 0,
                 random.nextInt(3) == 0 ? 0.2 : 0,
                 100 + random.nextInt(300),
                 50 + random.nextInt(200),
+                of.workload);
+    }
+
+    /** Of the seed, but with late syncs on three or four nodes. */
+    static SimPlan late(long seed) {
+        Random random = SimClock.stream(seed, 13);
+        SimPlan of = of(seed);
+        return new SimPlan(
+                random.nextInt(4) == 0 ? 4 : 3,
+                1 + random.nextInt(5) / 2,
+                false,
+                true,
+                of.partitions,
+                of.pauses,
+                of.trims,
+                of.rebalances,
+                of.moves,
+                of.cancels,
+                of.rots,
+                of.hardStarts,
+                true,
+                of.loss,
+                of.duplication,
+                of.meanFaultGapMs,
+                of.meanProduceGapMs,
                 of.workload);
     }
 

@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
+import io.tailrace.cluster.metadata.LateSyncs;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,8 @@ abstract class SimProcess {
 
     static final long TIMEOUT_MS = 150;
 
+    private static final Map<String, Short> FEATURES = Map.of(LateSyncs.FEATURE, (short) 1);
+
     final int id;
     final SimCluster cluster;
     private long cleanBrokerEpoch = -1;
@@ -24,6 +27,9 @@ abstract class SimProcess {
     private boolean up;
     private long pausedUntilMs;
     private long brokerEpoch = -1;
+
+    /** The broker epoch that the controller had for this node at its last crash. */
+    private long crashedBrokerEpoch = -1;
 
     SimProcess(int id, SimCluster cluster) {
         this.id = id;
@@ -76,6 +82,20 @@ abstract class SimProcess {
         }
     }
 
+    void noteCrash() {
+        crashedBrokerEpoch = Math.max(brokerEpoch, registeredEpoch());
+    }
+
+    /** Whether the controller has not heard of the last crash. */
+    boolean hasCrashedUnnoticed() {
+        return registeredEpoch() <= crashedBrokerEpoch;
+    }
+
+    private long registeredEpoch() {
+        BrokerImage known = cluster.controller().image().brokers().get(id);
+        return known == null ? -1 : known.epoch();
+    }
+
     /** SIGSTOP: it goes on later as if nothing had been. */
     void pauseUntil(long timeMs) {
         pausedUntilMs = timeMs;
@@ -112,7 +132,7 @@ abstract class SimProcess {
         long previous = lie && known != null ? known.epoch() : cleanBrokerEpoch;
         ask(
                 new ControllerRequest.RegisterBroker(
-                        id, incarnationId(), SimController.CLUSTER, List.of(), Optional.empty(), previous, Map.of()),
+                        id, incarnationId(), SimController.CLUSTER, List.of(), Optional.empty(), previous, FEATURES),
                 reply -> {
                     if (reply instanceof ControllerReply.BrokerRegistered it
                             && it.outcome().isOk()) {
@@ -127,7 +147,7 @@ abstract class SimProcess {
     void heartbeat() {
         if (brokerEpoch >= 0) {
             ask(
-                    new ControllerRequest.BrokerHeartbeat(id, brokerEpoch, imageVersion(), false, false, Map.of()),
+                    new ControllerRequest.BrokerHeartbeat(id, brokerEpoch, imageVersion(), false, false, FEATURES),
                     this::onHeartbeatTaken,
                     () -> {});
         }

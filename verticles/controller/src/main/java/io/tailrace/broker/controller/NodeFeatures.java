@@ -6,6 +6,7 @@ import io.tailrace.broker.request.BrokerFeatures.Range;
 import io.tailrace.cluster.controller.ControllerConfig.FeatureLevels;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.LateSyncs;
 import io.tailrace.cluster.metadata.MirrorState;
 import java.util.HashMap;
 import java.util.Map;
@@ -40,6 +41,7 @@ public final class NodeFeatures {
     public static Map<String, FeatureLevels> levels(boolean stores) {
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
         all.put(MirrorState.FEATURE, new FeatureLevels((short) 0, MirrorState.SEALED_LOGINS, (short) 0));
+        all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));
         }

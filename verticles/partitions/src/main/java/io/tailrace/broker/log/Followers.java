@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The partitions of a shard that copy another node: what their leaders answered goes to the machine of each, to the log, and the next
- * positions back when all of it is durable.
+ * positions back when all of it is durable. A late follower waits only for the write.
  *
  * <p>Batches are staged, written and synced with whatever else the turn has, so that copying costs no sync of its own.
  */
@@ -100,7 +100,9 @@ final class Followers {
         try {
             Errors refused = Errors.NONE;
             long before = partition.leader().highWatermark();
-            for (FollowerEffect effect : partition.follower().step(event, nowMs)) {
+            List<FollowerEffect> effects = follower.step(event, nowMs);
+            partition.log().deferSyncs(follower.isLate());
+            for (FollowerEffect effect : effects) {
                 switch (effect) {
                     case FollowerEffect.Truncate it -> truncate(partition, it);
                     case FollowerEffect.RestartAt it -> restart(partition, it);

@@ -75,11 +75,12 @@ final class IsrProposals {
     private static void answer(LeaderHost leaders, Proposal proposal, Errors error) {
         LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted = proposal.wanted;
         LOG.info(
-                "{}: in-sync replicas {} in epoch {}: {}",
+                "{}: in-sync replicas {}{} in epoch {}: {}",
                 proposal.partition.log().topicPartition(),
                 wanted.inSyncReplicas().stream()
                         .map(LeaderEffect.InSyncReplica::nodeId)
                         .toList(),
+                wanted.late().isEmpty() ? "" : ", of which " + wanted.late() + " sync late,",
                 wanted.leaderEpoch(),
                 error);
         leaders.step(
@@ -110,6 +111,7 @@ final class IsrProposals {
                 wanted.partitionEpoch(),
                 wanted.inSyncReplicas().stream()
                         .map(member -> new ControllerRequest.IsrMember(member.nodeId(), member.brokerEpoch()))
-                        .toList());
+                        .toList(),
+                wanted.late());
     }
 }

@@ -115,7 +115,7 @@ final class Reads {
                 : partitions.findOrCreate(part.partition(), nowMs);
     }
 
-    /** Takes in how far a follower's disk is. */
+    /** Takes in how much a follower has written and synced. */
     private void takeIn(
             Read.Follower follower,
             @Nullable FollowerSession<ParkedReads.Kept> session,
@@ -134,7 +134,8 @@ final class Reads {
                         part.fetchOffset(),
                         partition.log().logEndOffset(),
                         part.logStartOffset(),
-                        keeping),
+                        keeping,
+                        part.syncedOffset()),
                 nowMs);
     }
 

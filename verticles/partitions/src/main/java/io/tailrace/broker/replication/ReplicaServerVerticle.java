@@ -178,7 +178,8 @@ public final class ReplicaServerVerticle extends VerticleBase {
                         part.position().leaderEpoch(),
                         part.position().lastFetchedEpoch(),
                         part.position().logStartOffset(),
-                        part.highWatermark()));
+                        part.highWatermark(),
+                        part.position().syncedOffset()));
     }
 
     private void onRelease(ReplicaMessage.Release release) {

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.replication.LeaderEffect.AlterIsr;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Node 1 leads with 10 records on its disk. */
+class LateFollowersTest {
+
+    private static final List<Integer> ALL = List.of(1, 2, 3);
+    private static final List<Integer> NONE = List.of();
+    private static final List<Integer> THIRD = List.of(3);
+
+    private final LeaderReplica<String> leader = new LeaderReplica<>(1, new HighWatermark(0), 30_000);
+
+    @Test
+    void countsWrittenRecordsOnlyAfterTheControllerListsTheFollower() {
+        assertThat(proposed(elect(replicas(0, ALL, 2, NONE, THIRD)))).containsExactly(THIRD);
+        fetch(2, 10, 10);
+        fetch(3, 10, 4);
+        assertThat(leader.highWatermark()).isEqualTo(4);
+
+        change(replicas(1, ALL, 2, THIRD, THIRD));
+
+        assertThat(leader.highWatermark()).isEqualTo(10);
+    }
+
+    @Test
+    void waitsForTheDiskOfOneFollowerAndTheMemoryOfTheOther() {
+        elect(replicas(0, ALL, 2, THIRD, THIRD));
+        fetch(2, 10, 6);
+        fetch(3, 8, 0);
+        assertThat(leader.highWatermark()).isEqualTo(6);
+
+        fetch(2, 10, 10);
+        assertThat(leader.highWatermark()).isEqualTo(8);
+    }
+
+    @Test
+    void commitsNothingWithTooFewDisksUntilTheControllerKnowsOfTheSync() {
+        elect(replicas(0, ALL, 2, THIRD, THIRD));
+        fetch(2, 6, 6);
+        fetch(3, 10, 0);
+
+        assertThat(proposed(change(replicas(1, List.of(1, 3), 2, THIRD, NONE)))).isEmpty();
+        assertThat(proposed(fetch(3, 10, 10))).containsExactly(NONE);
+        assertThat(leader.highWatermark()).isEqualTo(6);
+
+        change(replicas(2, List.of(1, 3), 2, NONE, NONE));
+        assertThat(leader.highWatermark()).isEqualTo(10);
+    }
+
+    @Test
+    void waitsForTheDiskOfAFollowerThatMayHaveLeftTheList() {
+        elect(replicas(0, ALL, 2, THIRD, THIRD));
+        fetch(3, 0, 0);
+        assertThat(proposed(change(replicas(0, ALL, 2, THIRD, NONE)))).containsExactly(NONE);
+
+        change(replicas(0, ALL, 2, THIRD, THIRD)); // the option is on again, and the proposal is pending
+        fetch(2, 10, 10);
+        fetch(3, 10, 4);
+
+        assertThat(leader.highWatermark()).isEqualTo(4);
+    }
+
+    @Test
+    void aLateReplicaThatIsElectedSyncsBeforeItLeavesTheList() {
+        ReplicaSet replicas = replicas(0, List.of(1, 3), 1, List.of(1, 3), THIRD);
+        assertThat(proposed(leader.step(new LeaderEvent.Elected<>(replicas, 10, 4), 0)))
+                .isEmpty();
+
+        assertThat(proposed(leader.step(new LeaderEvent.Synced<>(10), 0))).containsExactly(THIRD);
+    }
+
+    @Test
+    void aFollowerJoinsOnlyWithWhatItHasSynced() {
+        elect(replicas(0, List.of(1, 2), 2, NONE, NONE));
+        fetch(2, 10, 10);
+
+        assertThat(proposed(fetch(3, 10, 4))).isEmpty();
+        assertThat(proposed(fetch(3, 10, 10))).hasSize(1);
+    }
+
+    private static ReplicaSet replicas(
+            int partitionEpoch, List<Integer> isr, int minInSync, List<Integer> late, List<Integer> wanted) {
+        // Node 2 is out of sync only when it is fenced.
+        Map<Integer, Long> active = isr.contains(2) ? Map.of(1, 7L, 2, 7L, 3, 7L) : Map.of(1, 7L, 3, 7L);
+        return new ReplicaSet(0, partitionEpoch, ALL, isr, minInSync, active, late, wanted);
+    }
+
+    private List<LeaderEffect<String>> elect(ReplicaSet replicas) {
+        List<LeaderEffect<String>> effects = leader.step(new LeaderEvent.Elected<>(replicas, 0, 0), 0);
+        assertThat(leader.step(new LeaderEvent.Synced<>(10), 0)).isEmpty();
+        return effects;
+    }
+
+    private List<LeaderEffect<String>> change(ReplicaSet replicas) {
+        return leader.step(new LeaderEvent.ReplicasChanged<>(replicas), 0);
+    }
+
+    private List<LeaderEffect<String>> fetch(int node, long written, long synced) {
+        return leader.step(new LeaderEvent.FollowerFetched<>(node, 7, 0, written, 10, 0, null, synced), 0);
+    }
+
+    /** The late replicas of each proposal. */
+    private static List<List<Integer>> proposed(List<LeaderEffect<String>> effects) {
+        return effects.stream()
+                .filter(it -> it instanceof AlterIsr<String>)
+                .map(it -> ((AlterIsr<String>) it).late())
+                .toList();
+    }
+}
