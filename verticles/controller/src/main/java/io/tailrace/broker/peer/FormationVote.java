@@ -60,7 +60,8 @@ final class FormationVote {
     /** Whether this node, which has no data, consents that another one begins the cluster. */
     boolean consent(int candidate, long nowMs) {
         if (candidate > nodeId) {
-            return false; // the candidate gives way when it reads this response, so the consent would only block this node
+            return false; // the candidate gives way when it reads this response, so the consent would only block this
+            // node
         }
         if (consentedTo != candidate && consentedTo >= 0 && nowMs - consentedMs < CONSENT_MS) {
             return false;
