@@ -55,8 +55,8 @@ public record ReplicaSet(
                 List.of());
     }
 
-    /** Whether this start of a node, and no other one, may be in sync. */
+    /** Whether this start of a node, and no other one, may be in sync. False for the unknown broker epoch, -1. */
     boolean isEligible(int nodeId, long brokerEpoch) {
-        return replicas.contains(nodeId) && brokerEpochs.getOrDefault(nodeId, -1L) == brokerEpoch;
+        return brokerEpoch >= 0 && replicas.contains(nodeId) && brokerEpochs.getOrDefault(nodeId, -1L) == brokerEpoch;
     }
 }

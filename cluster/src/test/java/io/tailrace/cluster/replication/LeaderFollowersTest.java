@@ -64,6 +64,17 @@ class LeaderFollowersTest {
     }
 
     @Test
+    void doesNotWaitForAFollowerThatWasFencedBeforeItsFirstFetch() {
+        elect(0, List.of(1, 2, 3), 0);
+        step(new Staged<>("a", ALL, 3));
+        append(3);
+        fetch(2, 3);
+
+        assertThat(step(new ReplicasChanged<>(set(1, List.of(1, 2), Map.of(1, 10L, 2, 20L)))))
+                .containsExactly(new AdvanceHighWatermark<>(3), new Acknowledge<>("a"));
+    }
+
+    @Test
     void keepsWhatAnEarlierFetchSaidWhenTheNetworkBringsItLate() {
         elect(0, List.of(1, 2), 0);
         append(9);
