@@ -3,7 +3,6 @@ package io.tailrace.broker.mirror;
 
 import static io.tailrace.broker.mirror.MirrorClients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.broker.ClusterProcesses;
 import java.nio.file.Path;
@@ -50,9 +49,6 @@ final class MirrorCutoverIT {
 
     @Test
     void runningClientsLoseAndRepeatNothing() throws Exception {
-        assumeTrue(
-                Stream.of(KafkaCluster.JARS.toFile().list()).anyMatch(it -> it.startsWith("kafka-streams")),
-                "the profile has no jar of Kafka Streams");
         try (OldAddress old = new OldAddress();
                 KafkaCluster kafka = new KafkaCluster(dir.resolve("kafka"), 1);
                 ClusterProcesses nodes = new ClusterProcesses(dir, 3);
