@@ -79,7 +79,7 @@ public record Read(
         /** The reader's position is taken in, and it hears all but the records: they are throttled. */
         public static final int HELD_BACK = -1;
 
-        /** Of a replica whose whole log is durable. */
+        /** For a replica that has synced its whole log. */
         public Part(
                 PartitionKey partition,
                 long fetchOffset,

@@ -65,7 +65,7 @@ public sealed interface LeaderEvent<T> {
             long syncedOffset)
             implements LeaderEvent<T> {
 
-        /** Of a follower whose whole log is durable. */
+        /** For a follower that has synced its whole log. */
         public FollowerFetched(
                 int nodeId,
                 long brokerEpoch,

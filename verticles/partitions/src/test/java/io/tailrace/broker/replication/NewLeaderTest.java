@@ -50,7 +50,7 @@ class NewLeaderTest {
         node.close();
     }
 
-    /** That fetch may lack a partition, whose producers would wait until the leader responds. */
+    /** That fetch may lack a partition. Its producers would wait until the leader responds. */
     @Test
     void aFetchDoesNotWaitAtTheLeaderIfMetadataChangedWhileItWasPrepared() {
         controller.createTopic("followed", List.of(2, 1), 1);
