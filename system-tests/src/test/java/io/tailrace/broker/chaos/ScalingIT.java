@@ -55,6 +55,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * and are lost, and for small disks (as root). {@code --seconds 1800} watches the largest cluster for so long: nothing may move.
  * {@code --sarama true} also reads the lag of the consumer every second.
  */
+@ResourceLock(RootSite.NETWORK)
 class ScalingIT {
 
     private static final int NODES = Integer.getInteger("tailrace.chaos.nodes", 5);
@@ -194,7 +195,6 @@ class ScalingIT {
     @Test
     @EnabledIfSystemProperty(named = "tailrace.chaos.megabytes", matches = "\\d+")
     @EnabledIfSystemProperty(named = "user.name", matches = "root")
-    @ResourceLock(RootSite.NETWORK)
     void nodesLeaveOnlyIfTheirDataFitsOnTheOtherDisks() throws Exception {
         megabytes = MEGABYTES_FOR_SMALL_DISKS;
         try (RootSite site = new RootSite(dir.resolve("disks"), 6);
