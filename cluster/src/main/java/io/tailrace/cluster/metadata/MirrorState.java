@@ -2,8 +2,10 @@
 package io.tailrace.cluster.metadata;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -43,6 +45,15 @@ public record MirrorState(String source, long switchedAt) {
         return Optional.ofNullable(topic.configs().get(KEY))
                 .map(text -> text.split(" ", 2))
                 .map(parts -> new MirrorState(parts[1], Long.parseLong(parts[0])));
+    }
+
+    /** Returns the ids, as text, that the copied topics have at their source. Clients that came from there may still use them. */
+    public static Set<String> sourceTopicIds(ClusterImage image) {
+        Set<String> ids = new HashSet<>();
+        for (TopicImage topic : image.topics().values()) {
+            of(topic).ifPresent(state -> ids.add(state.source.substring(state.source.lastIndexOf('/') + 1)));
+        }
+        return ids;
     }
 
     /** Whether the topic takes records from a mirror only. */

@@ -5,7 +5,9 @@ import static io.tailrace.broker.mirror.MirrorClients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.broker.net.RawClient;
 import io.tailrace.protocol.record.RecordBatchView;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +19,14 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 
 /** The cases about the switch and the way back. They share the source and the node with those about copying. */
@@ -43,6 +51,38 @@ abstract class SwitchCases extends MirrorCases {
         }
         eventually(() ->
                 assertThat(target.committed("running").get(partition).offset()).isEqualTo(2));
+    }
+
+    @Test
+    void aTransactionFromTheSourceIsFenced() throws Exception {
+        source.write(source.topic("fenced", 1), "v", 1);
+        Uuid atSource = source.admin
+                .describeTopics(List.of("fenced"))
+                .allTopicNames()
+                .get()
+                .get("fenced")
+                .topicId();
+        mirror("fenced");
+        switchOver("fenced");
+
+        assertThat(commitInTransaction(atSource)).isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+        assertThat(commitInTransaction(Uuid.randomUuid())).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+    }
+
+    private Errors commitInTransaction(Uuid topicId) throws IOException {
+        var topic = new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                .setTopicId(topicId)
+                .setPartitions(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()));
+        var request = new TxnOffsetCommitRequestData()
+                .setTransactionalId("fenced")
+                .setGroupId("fenced")
+                .setTopics(List.of(topic));
+        try (RawClient client = new RawClient(Utils.getPort(target.address))) {
+            client.send(ApiKeys.TXN_OFFSET_COMMIT, 6, 1, request);
+            var response = client.receive(ApiKeys.TXN_OFFSET_COMMIT, 6, 1, new TxnOffsetCommitResponseData());
+            return Errors.forCode(
+                    response.topics().getFirst().partitions().getFirst().errorCode());
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.OffsetRequest.Committed;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -66,8 +67,8 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, TxnOffsetCommitRequestData request) {
-        Errors whole = refusal(context, request);
         ClusterImage image = metadata.image();
+        Errors whole = refusal(context, request, image);
         TxnOffsetCommitResponseData response = new TxnOffsetCommitResponseData();
         List<OffsetRequest.Offset> offsets = new ArrayList<>();
         List<TxnOffsetCommitResponsePartition> waiting = new ArrayList<>();
@@ -115,14 +116,29 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
         });
     }
 
-    private Errors refusal(RequestContext context, TxnOffsetCommitRequestData request) {
+    private Errors refusal(RequestContext context, TxnOffsetCommitRequestData request, ClusterImage image) {
         if (!authorizer.allows(context, AclOperation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactionalId())) {
             return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         }
         if (!authorizer.allows(context, AclOperation.READ, ResourceType.GROUP, request.groupId())) {
             return Errors.GROUP_AUTHORIZATION_FAILED;
         }
+        if (context.apiVersion() >= FIRST_WITH_TOPIC_IDS && namesTopicOfSource(request, image)) {
+            return Errors.INVALID_PRODUCER_EPOCH;
+        }
         return request.groupId().isEmpty() ? Errors.INVALID_GROUP_ID : Errors.NONE;
+    }
+
+    /**
+     * Whether the transaction began at the source of a mirror, where the switch aborted it. The producer would retry UNKNOWN_TOPIC_ID with the
+     * same id for ever. As a fenced producer it fails at once, and Kafka Streams replaces it.
+     */
+    private static boolean namesTopicOfSource(TxnOffsetCommitRequestData request, ClusterImage image) {
+        List<String> unknown = request.topics().stream()
+                .filter(topic -> image.topic(topic.topicId()).isEmpty())
+                .map(topic -> topic.topicId().toString())
+                .toList();
+        return !unknown.isEmpty() && unknown.stream().anyMatch(MirrorState.sourceTopicIds(image)::contains);
     }
 
     private Future<List<Errors>> commit(
