@@ -924,11 +924,11 @@ class Share {
     const life = this.#life;
     frame.records.forEach(({ deliveries, record: it }, i) => {
       const say = (as) => {
-        const told = life === this.#life
+        const answered = life === this.#life
           ? this.#link.ask({ type: 'answer', partition: frame.partition, offsets: [it.offset], as })
           : Promise.reject(new TailraceError('not-assigned', false, 'the connection was lost or closed, and the record comes again'));
-        told.catch(() => {}); // avoids an unhandled rejection if the application ignores this promise
-        return told;
+        answered.catch(() => {}); // avoids an unhandled rejection if the application ignores this promise
+        return answered;
       };
       this.#queue.push({
         record: Object.assign(new Received(it, frame.partition), {

@@ -223,7 +223,7 @@ final class BackupSimulationTest {
             restored++;
         }
 
-        /** The named point had the partition with a leader, or not yet. A copy that has not begun anew has lost nothing since. */
+        /** At {@code sinceMs} the partition had a leader, or did not exist. The copy keeps those records, unless it restarted later. */
         private void checkLagging(PartitionKey key, PartitionCopy copy, List<ModelLogs.Entry> found, long sinceMs) {
             Map<Integer, ModelLogs.Entry> newest = newest(found);
             Predicate<ModelLogs.Expected> isKept = then -> then.entries().stream()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.peer;
 
-import io.tailrace.broker.peer.FormationVote.Told;
+import io.tailrace.broker.peer.FormationVote.Response;
 import io.tailrace.broker.peer.FormationVote.Verdict;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
@@ -183,10 +183,10 @@ public final class ClusterFormation {
     }
 
     /** Never fails: a node that does not answer is left out of the list. */
-    private Future<List<Told>> greetAll(boolean candidate) {
+    private Future<List<Response>> greetAll(boolean candidate) {
         JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate);
         return names.others(self.address()).compose(others -> {
-            List<Future<Optional<Told>>> asked = new ArrayList<>();
+            List<Future<Optional<Response>>> asked = new ArrayList<>();
             for (PeerAddress other : others) {
                 asked.add(peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
                         .map(this::told)
@@ -197,8 +197,8 @@ public final class ClusterFormation {
     }
 
     /** A node that answers at several of its addresses counts once. */
-    private static List<Told> distinct(List<Future<Optional<Told>>> answers) {
-        Map<Integer, Told> byNode = new LinkedHashMap<>();
+    private static List<Response> distinct(List<Future<Optional<Response>>> answers) {
+        Map<Integer, Response> byNode = new LinkedHashMap<>();
         answers.stream()
                 .map(Future::result)
                 .flatMap(Optional::stream)
@@ -206,15 +206,15 @@ public final class ClusterFormation {
         return List.copyOf(byNode.values());
     }
 
-    private Optional<Told> told(Buffer bytes) {
+    private Optional<Response> told(Buffer bytes) {
         JsonObject answer = json(bytes);
         int nodeId = Objects.requireNonNullElse(answer.getInteger("nodeId"), -1);
         if (nodeId < 0 || nodeId == self.nodeId()) {
             return Optional.empty(); // this node, by another of its names
         }
         remember(answer);
-        return Optional.of(
-                new Told(nodeId, answer.getString("clusterId", ""), Boolean.TRUE.equals(answer.getBoolean("consent"))));
+        return Optional.of(new Response(
+                nodeId, answer.getString("clusterId", ""), Boolean.TRUE.equals(answer.getBoolean("consent"))));
     }
 
     private void remember(JsonObject message) {

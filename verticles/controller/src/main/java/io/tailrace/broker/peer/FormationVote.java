@@ -31,7 +31,7 @@ final class FormationVote {
      * @param clusterId empty if it has no data
      * @param consents whether it consents to this node
      */
-    record Told(int nodeId, String clusterId, boolean consents) {}
+    record Response(int nodeId, String clusterId, boolean consents) {}
 
     /** What to do. */
     sealed interface Verdict {
@@ -79,9 +79,9 @@ final class FormationVote {
      * @param askedForConsent whether this round asked for consent
      * @param roundMs how long the round took
      */
-    Verdict verdict(int addresses, List<Told> answers, boolean askedForConsent, long roundMs, long nowMs) {
+    Verdict verdict(int addresses, List<Response> answers, boolean askedForConsent, long roundMs, long nowMs) {
         Set<String> clusters = new TreeSet<>();
-        answers.stream().map(Told::clusterId).filter(id -> !id.isEmpty()).forEach(clusters::add);
+        answers.stream().map(Response::clusterId).filter(id -> !id.isEmpty()).forEach(clusters::add);
         if (clusters.size() > 1) {
             return new Verdict.Wait("the addresses belong to different clusters: " + clusters);
         }
@@ -103,7 +103,7 @@ final class FormationVote {
         if (!consent(nodeId, nowMs)) {
             return new Verdict.Wait("node " + consentedTo + " may be about to begin the cluster");
         }
-        long consents = answers.stream().filter(Told::consents).count() + 1;
+        long consents = answers.stream().filter(Response::consents).count() + 1;
         return askedForConsent && roundMs < USE_MS && consents >= majority
                 ? new Verdict.Begin()
                 : new Verdict.Candidate();

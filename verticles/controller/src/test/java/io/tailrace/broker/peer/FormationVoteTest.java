@@ -3,7 +3,7 @@ package io.tailrace.broker.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.peer.FormationVote.Told;
+import io.tailrace.broker.peer.FormationVote.Response;
 import io.tailrace.broker.peer.FormationVote.Verdict;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,8 +12,8 @@ class FormationVoteTest {
 
     private final FormationVote first = new FormationVote(1);
 
-    private static Told blank(int node, boolean consents) {
-        return new Told(node, "", consents);
+    private static Response blank(int node, boolean consents) {
+        return new Response(node, "", consents);
     }
 
     @Test
@@ -23,7 +23,7 @@ class FormationVoteTest {
 
     @Test
     void joinsTheClusterThatThereIs() {
-        List<Told> told = List.of(blank(2, true), new Told(3, "c", false));
+        List<Response> told = List.of(blank(2, true), new Response(3, "c", false));
         assertThat(first.verdict(3, told, true, 0, 0)).isEqualTo(new Verdict.Join("c"));
     }
 
@@ -89,7 +89,7 @@ class FormationVoteTest {
 
     @Test
     void choosesNoneOfTwoClusters() {
-        List<Told> told = List.of(new Told(2, "c", false), new Told(3, "d", false));
+        List<Response> told = List.of(new Response(2, "c", false), new Response(3, "d", false));
         assertThat(first.verdict(3, told, true, 0, 0)).isInstanceOf(Verdict.Wait.class);
     }
 }
