@@ -293,7 +293,9 @@ public final class Broker {
 
     /** A node without a gateway of its own answers those of others too. */
     private Future<?> answerOtherNodes() {
-        return vertx.deployVerticle(new NodeCallVerticle(config.node().id(), bus, calls), NodeCallVerticle.options())
+        return vertx.deployVerticle(
+                        new NodeCallVerticle(config.node().id(), bus, calls, metadata.view()),
+                        NodeCallVerticle.options())
                 .onSuccess(this::coordinating);
     }
 

@@ -6,6 +6,7 @@ import io.tailrace.broker.nodes.NodeCall;
 import io.tailrace.broker.nodes.NodeCalls;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -29,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -67,16 +69,21 @@ public final class ClusterLogs implements LogShards {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // each request has its own type of reply
     public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+        return ask(partition, request, Optional.empty());
+    }
+
+    /** @param sender the leadership that the partition's leader checks, also if that is this node */
+    @SuppressWarnings("unchecked") // each request has its own type of reply
+    public <R> Future<R> ask(PartitionKey partition, LogRequest<R> request, Optional<LeaderClaim> sender) {
         int leader = leader(metadata.image(), partition);
-        if (leader == nodeId || leader == PartitionImage.NO_LEADER) {
+        if ((leader == nodeId && sender.isEmpty()) || leader == PartitionImage.NO_LEADER) {
             return bus.ask(bus.shardOf(partition), request);
         }
         return switch (request) {
             case Read read -> (Future<R>) read(leader, partition, read);
-            case ListOffsets list -> (Future<R>) locate(leader, partition, list);
-            case Append append -> (Future<R>) write(leader, partition, append);
+            case ListOffsets list -> (Future<R>) locate(leader, partition, list, sender);
+            case Append append -> (Future<R>) write(leader, partition, append, sender);
             // An abandoned read on another node ends by itself; there is nothing to release here.
             default -> bus.ask(bus.shardOf(partition), request);
         };
@@ -153,9 +160,10 @@ public final class ClusterLogs implements LogShards {
                 found.diverging().orElse(null));
     }
 
-    private Future<ListOffsets.Reply> locate(int leader, PartitionKey partition, ListOffsets list) {
+    private Future<ListOffsets.Reply> locate(
+            int leader, PartitionKey partition, ListOffsets list, Optional<LeaderClaim> sender) {
         NodeCall.Locate call =
-                new NodeCall.Locate(partition, list.parts().get(0).timestamp());
+                new NodeCall.Locate(partition, list.parts().get(0).timestamp(), sender);
         return ask(leader, partition, call, 0)
                 .map(answer -> answer instanceof NodeCall.Located it
                         ? new ListOffsets.Result(it.error(), it.timestamp(), it.offset(), it.leaderEpoch())
@@ -165,10 +173,11 @@ public final class ClusterLogs implements LogShards {
     }
 
     /** What was sent and not answered may have been written. */
-    private Future<Append.Reply> write(int leader, PartitionKey partition, Append append) {
+    private Future<Append.Reply> write(
+            int leader, PartitionKey partition, Append append, Optional<LeaderClaim> sender) {
         long waitMs = Math.max(0, append.deadlineMs() - System.currentTimeMillis());
         NodeCall.Write call =
-                new NodeCall.Write(partition, append.parts().get(0).records(), waitMs);
+                new NodeCall.Write(partition, append.parts().get(0).records(), waitMs, sender);
         return ask(leader, partition, call, waitMs)
                 .map(answer -> answer instanceof NodeCall.Written it
                         ? new Append.Result(

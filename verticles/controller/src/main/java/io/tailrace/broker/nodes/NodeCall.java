@@ -2,6 +2,7 @@
 package io.tailrace.broker.nodes;
 
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
@@ -43,13 +44,22 @@ public sealed interface NodeCall {
             Optional<Read.Divergence> diverging)
             implements NodeCall {}
 
-    /** As {@link io.tailrace.cluster.bus.ListOffsets}, of committed records. */
-    record Locate(PartitionKey partition, long timestamp) implements NodeCall {}
+    /**
+     * As {@link io.tailrace.cluster.bus.ListOffsets}, of committed records.
+     *
+     * @param sender if present, the response covers uncommitted records too, and no earlier leader's {@link Write} can follow it
+     */
+    record Locate(PartitionKey partition, long timestamp, Optional<LeaderClaim> sender) implements NodeCall {}
 
     record Located(Errors error, long timestamp, long offset, int leaderEpoch) implements NodeCall {}
 
-    /** A batch of a client, for all in-sync replicas. */
-    record Write(PartitionKey partition, ByteBuffer batch, long waitMs) implements NodeCall {}
+    /**
+     * A batch of a client, for all in-sync replicas.
+     *
+     * @param sender if present, the node rejects the batch unless this leadership is current
+     */
+    record Write(PartitionKey partition, ByteBuffer batch, long waitMs, Optional<LeaderClaim> sender)
+            implements NodeCall {}
 
     /** @param message for people; empty without one */
     record Written(Errors error, long baseOffset, String message) implements NodeCall {}

@@ -19,11 +19,13 @@ import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.ShareCall;
+import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.log.LogSlice;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -40,6 +42,7 @@ import java.util.Set;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
@@ -59,14 +62,16 @@ public final class NodeCallVerticle extends VerticleBase {
     private final int nodeId;
     private final Bus bus;
     private final NodeCalls calls;
+    private final MetadataView metadata;
     private final Map<ReadGate, ReadAt> waiting = new LinkedHashMap<>();
     private final PendingAnswers pending = new PendingAnswers();
     private @Nullable MessageConsumer<NodeCall> consumer;
 
-    public NodeCallVerticle(int nodeId, Bus bus, NodeCalls calls) {
+    public NodeCallVerticle(int nodeId, Bus bus, NodeCalls calls, MetadataView metadata) {
         this.nodeId = nodeId;
         this.bus = bus;
         this.calls = calls;
+        this.metadata = metadata;
     }
 
     /** How it is to be deployed. */
@@ -164,14 +169,28 @@ public final class NodeCallVerticle extends VerticleBase {
                 Optional.ofNullable(result.diverging()));
     }
 
+    /** One thread checks senders and passes their requests on, so the log receives them in the order of the checks. */
+    private Errors check(Optional<LeaderClaim> sender) {
+        return sender.map(it -> it.check(metadata.image())).orElse(Errors.NONE);
+    }
+
     private Future<Located> locate(Locate asked) {
+        Errors fenced = check(asked.sender());
+        if (fenced != Errors.NONE) {
+            return Future.succeededFuture(new Located(fenced, -1, -1, -1));
+        }
+        Isolation isolation = asked.sender().isPresent() ? Isolation.LOG_END : Isolation.READ_COMMITTED;
         ListOffsets.Part part = new ListOffsets.Part(asked.partition(), ANY_EPOCH, asked.timestamp());
-        return bus.ask(bus.shardOf(asked.partition()), new ListOffsets(Isolation.READ_COMMITTED, List.of(part)))
+        return bus.ask(bus.shardOf(asked.partition()), new ListOffsets(isolation, List.of(part)))
                 .map(reply -> reply.results().get(0))
                 .map(result -> new Located(result.error(), result.timestamp(), result.offset(), result.leaderEpoch()));
     }
 
     private Future<Written> write(Write asked) {
+        Errors fenced = check(asked.sender());
+        if (fenced != Errors.NONE) {
+            return Future.succeededFuture(new Written(fenced, -1, ""));
+        }
         Append append = new Append(
                 Append.Origin.GATEWAY,
                 ACKS_ALL,

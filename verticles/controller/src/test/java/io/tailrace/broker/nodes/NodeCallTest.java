@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.bus.RecordWire;
 import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ShareCall;
@@ -38,9 +39,9 @@ final class NodeCallTest {
                     Optional.of(new Read.Divergence(2, 4))),
             new NodeCall.Found(
                     Errors.OFFSET_OUT_OF_RANGE, ByteBuffer.allocate(0), -1, -1, -1, -1, List.of(), Optional.empty()),
-            new NodeCall.Locate(PARTITION, -2),
+            new NodeCall.Locate(PARTITION, -2, Optional.empty()),
             new NodeCall.Located(Errors.NONE, 1, 2, 3),
-            new NodeCall.Write(PARTITION, BYTES, 1_000),
+            new NodeCall.Write(PARTITION, BYTES, 1_000, Optional.of(new LeaderClaim(PARTITION, 7))),
             new NodeCall.Written(Errors.NOT_ENOUGH_REPLICAS, -1, "too few"),
             new NodeCall.Describe(),
             new NodeCall.Described(

@@ -3,33 +3,46 @@ package io.tailrace.broker.share;
 
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Looks for the letters of one partition among the newest {@value #BACK} of its dead letter topic. On the context of its verticle. */
+/**
+ * Looks for the letters of one partition among the newest {@value #BACK} of its dead letter topic. On the context of its verticle.
+ *
+ * <p>The search reads to the end of the log, not only to the high watermark: the former leader's last letters may still wait for a follower.
+ */
 final class DeadLetterSearch {
 
     /** Other producers may have written since the former leader wrote these letters. */
     private static final int BACK = 100_000;
 
     private static final int READ_BYTES = 1 << 20;
+    private static final long WAIT_MS = 5_000;
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
 
-    private final ShareSurroundings around;
+    private final Context context;
+    private final ClusterLog log;
+    private final LeaderClaim leadership;
     private final PartitionKey letters;
     private final DeadLetterRecords records;
     private final Set<String> offsets = new HashSet<>();
 
-    DeadLetterSearch(ShareSurroundings around, PartitionKey letters, DeadLetterRecords records) {
-        this.around = around;
+    DeadLetterSearch(
+            Context context, ClusterLog log, LeaderClaim leadership, PartitionKey letters, DeadLetterRecords records) {
+        this.context = context;
+        this.log = log;
+        this.leadership = leadership;
         this.letters = letters;
         this.records = records;
     }
@@ -42,9 +55,8 @@ final class DeadLetterSearch {
     }
 
     private Future<Long> offset(long timestamp) {
-        ListOffsets asked =
-                new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(new ListOffsets.Part(letters, -1, timestamp)));
-        return around.deadLetters().log().ask(letters, asked).compose(reply -> {
+        ListOffsets asked = new ListOffsets(Isolation.LOG_END, List.of(new ListOffsets.Part(letters, -1, timestamp)));
+        return log.ask(letters, asked, Optional.of(leadership)).compose(reply -> {
             ListOffsets.Result result = reply.results().get(0);
             return result.error() == Errors.NONE
                     ? Future.succeededFuture(result.offset())
@@ -58,11 +70,11 @@ final class DeadLetterSearch {
         }
         Read read = new Read(
                 Isolation.READ_UNCOMMITTED,
-                0,
-                new ReadGate(0),
+                System.currentTimeMillis() + WAIT_MS,
+                new ReadGate(1),
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(letters, from, READ_BYTES, -1, -1)));
-        return around.deadLetters().log().ask(letters, read).compose(reply -> {
+        return log.ask(letters, read, Optional.empty()).compose(reply -> {
             Read.Result found = reply.results().get(0);
             if (found.error() != Errors.NONE) {
                 found.records().release();
@@ -70,10 +82,11 @@ final class DeadLetterSearch {
             }
             if (found.records().isEmpty()) {
                 found.records().release();
-                return Future.succeededFuture();
+                return found.lastStableOffset() >= end
+                        ? Future.succeededFuture()
+                        : Future.failedFuture("the newest records of the dead letter topic are not committed yet");
             }
-            return around.context()
-                    .executeBlocking(() -> look(found), false)
+            return context.executeBlocking(() -> look(found), false)
                     .onComplete(any -> found.records().release())
                     .compose(next -> read(next, end));
         });

@@ -4,6 +4,7 @@ package io.tailrace.broker.share;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -15,6 +16,7 @@ import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.SharePartition;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -27,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * Brings the records that a group has given up to its dead letter topic, each once.
  *
  * <p>The order is: save that a record is given up, write its letter, save that the letter is written. So a record with a letter
- * is never delivered again, and a new leader searches for the former one's letters before it writes any. An idempotent producer
+ * is never delivered again, and a new leader searches for the former one's letters before it writes any. The search fences the
+ * former leader: the dead letter topic rejects its writes from then on. An idempotent producer
  * repeats a batch with an unknown outcome unchanged. Failed writes are retried without a time limit.
  *
  * <p>On the context of its verticle.
@@ -51,6 +54,7 @@ final class DeadLetters {
     private final ShareSurroundings around;
     private final ShareKey key;
     private final PartitionKey partition;
+    private final LeaderClaim leadership;
     private final SharePartition share;
     private final Runnable onChange;
     private final DeadLetterTopic topic;
@@ -72,10 +76,11 @@ final class DeadLetters {
 
     /** @param onChange called when the partition's state must be saved */
     DeadLetters(
-            ShareSurroundings around, ShareKey key, PartitionKey partition, SharePartition share, Runnable onChange) {
+            ShareSurroundings around, ShareKey key, LeaderClaim leadership, SharePartition share, Runnable onChange) {
         this.around = around;
         this.key = key;
-        this.partition = partition;
+        this.partition = leadership.partition();
+        this.leadership = leadership;
         this.share = share;
         this.onChange = onChange;
         this.topic = new DeadLetterTopic(around, partition);
@@ -162,7 +167,8 @@ final class DeadLetters {
 
     /** Skips the records for which a former leader has written a letter. */
     private Future<Void> withoutThoseThere(TopicImage to, List<GivenUp> due) {
-        return new DeadLetterSearch(around, topic.partition(to), records())
+        return new DeadLetterSearch(
+                        around.context(), around.deadLetters().log(), leadership, topic.partition(to), records())
                 .find()
                 .map(offsets -> {
                     for (GivenUp range : due) {
@@ -242,29 +248,33 @@ final class DeadLetters {
                 ACKS_ALL,
                 System.currentTimeMillis() + TIMEOUT_MS,
                 List.of(new Append.Part(open.to, -1, records.buffer())));
-        return around.deadLetters().log().ask(open.to, append).compose(reply -> {
-            Append.Result result = reply.results().get(0);
-            switch (result.error()) {
-                case NONE -> {
-                    sequence += open.letters.size();
-                    most = MOST;
-                    batch = null;
-                    setAside(open);
-                    return Future.succeededFuture();
-                }
-                case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
-                    return smaller(open);
-                }
-                case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH -> {
-                    // The topic has lost its end, or forgotten the producer.
-                    producerId = NOBODY;
-                    batch = null;
-                    unsure = true;
-                }
-                default -> {}
-            }
-            return Future.failedFuture(result.message() == null ? result.error().message() : result.message());
-        });
+        return around.deadLetters()
+                .log()
+                .ask(open.to, append, Optional.of(leadership))
+                .compose(reply -> {
+                    Append.Result result = reply.results().get(0);
+                    switch (result.error()) {
+                        case NONE -> {
+                            sequence += open.letters.size();
+                            most = MOST;
+                            batch = null;
+                            setAside(open);
+                            return Future.succeededFuture();
+                        }
+                        case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
+                            return smaller(open);
+                        }
+                        case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH -> {
+                            // The topic has lost its end, or forgotten the producer.
+                            producerId = NOBODY;
+                            batch = null;
+                            unsure = true;
+                        }
+                        default -> {}
+                    }
+                    return Future.failedFuture(
+                            result.message() == null ? result.error().message() : result.message());
+                });
     }
 
     /** Only those that the batch was made for: others between them may have been given up since. */

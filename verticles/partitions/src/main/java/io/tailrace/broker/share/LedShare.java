@@ -5,6 +5,7 @@ import io.tailrace.broker.bus.BusException;
 import io.tailrace.broker.coordinator.SteadyClock;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.LeaderClaim;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
@@ -163,7 +164,8 @@ final class LedShare {
         SharePartition loaded = new SharePartition(saved, around.isByKey(key.groupId()));
         state = loaded;
         writer.begin(loaded, stateEpoch);
-        DeadLetters letters = new DeadLetters(around, key, partition, loaded, this::changed);
+        DeadLetters letters =
+                new DeadLetters(around, key, new LeaderClaim(partition, leaderEpoch), loaded, this::changed);
         deadLetters = letters;
         letters.takeOver(saved);
         wakeWaiting();
