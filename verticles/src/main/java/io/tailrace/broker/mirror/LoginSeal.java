@@ -3,6 +3,7 @@ package io.tailrace.broker.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.broker.backup.store.StoreKey;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
@@ -11,14 +12,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts the secrets among a mirror's settings, because the metadata log keeps them. It uses AES-256-GCM with a key from {@code cluster.secret}.
  *
- * <p>The nonce is a keyed hash of the value. The same command so stores the same settings, and does not restart the mirror.
+ * <p>The nonce is a keyed hash of the value. The same command so stores the same settings, and does not restart the mirror. The key is
+ * derived slowly, so {@link #seal} and {@link #open} must not run on an event loop.
  */
 final class LoginSeal {
     private static final Pattern SECRET = Pattern.compile("client\\..*\\.(jaas\\.config|password|secret|key)");
@@ -27,6 +29,7 @@ final class LoginSeal {
     private static final int TAG_BITS = 128;
 
     private final String secret;
+    private @Nullable StoreKey key;
 
     /** @param secret empty if the cluster has none */
     LoginSeal(String secret) {
@@ -93,9 +96,10 @@ final class LoginSeal {
         return cipher;
     }
 
-    private byte[] hash(String text) throws GeneralSecurityException {
-        Mac mac = Mac.getInstance("HmacSHA256");
-        mac.init(new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA256"));
-        return mac.doFinal(("tailrace mirror login " + text).getBytes(UTF_8));
+    private synchronized byte[] hash(String text) {
+        if (key == null) {
+            key = StoreKey.of(secret, "tailrace mirror login");
+        }
+        return key.hash(text);
     }
 }

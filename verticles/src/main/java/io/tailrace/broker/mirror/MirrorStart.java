@@ -98,9 +98,9 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                         report.add(
                                 "The source's login is stored unencrypted. Encryption needs cluster.secret, and this release on all nodes.");
                     }
-                    return own.change(
-                            new MirrorChange.Define((seals ? own.seal().seal(settings) : settings).values()));
+                    return vertx.executeBlocking(() -> seals ? own.seal().seal(settings) : settings, false);
                 })
+                .compose(stored -> own.change(new MirrorChange.Define(stored.values())))
                 .map(report);
     }
 

@@ -41,6 +41,11 @@ public final class StoreKey {
         return HexFormat.of().formatHex(hmac(key, "fingerprint"), 0, FINGERPRINT_BYTES);
     }
 
+    /** A keyed hash of 32 bytes, from which the key cannot be found. */
+    public byte[] hash(String text) {
+        return hmac(key, text);
+    }
+
     SecretKeySpec ofObject(String name) {
         return new SecretKeySpec(hmac(key, "object " + name), "AES");
     }
