@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
@@ -81,15 +82,32 @@ public final class Cluster implements AutoCloseable {
     /** The node that keeps the offsets of a group. */
     public int coordinator(String group) {
         return Retry.with(() -> {
-            Coordinator found = any(
-                            new FindCoordinatorRequestData().setCoordinatorKeys(List.of(group)),
-                            new FindCoordinatorResponseData())
-                    .coordinators()
-                    .get(0);
+            Coordinator found = findCoordinator(group);
             CommandException.check("group " + group, found.errorCode(), found.errorMessage());
             nodes.putIfAbsent(found.nodeId(), new Address(found.host(), found.port()));
             return found.nodeId();
         });
+    }
+
+    private Coordinator findCoordinator(String group) {
+        FindCoordinatorResponseData found = new FindCoordinatorResponseData();
+        try {
+            return any(new FindCoordinatorRequestData().setCoordinatorKeys(List.of(group)), found)
+                    .coordinators()
+                    .getFirst();
+        } catch (CommandException failure) {
+            if (!(failure.getCause() instanceof UnsupportedVersionException)) {
+                throw failure;
+            }
+        }
+        // Brokers before Kafka 3.0 take one key.
+        any(new FindCoordinatorRequestData().setKey(group), found);
+        return new Coordinator()
+                .setErrorCode(found.errorCode())
+                .setErrorMessage(found.errorMessage())
+                .setNodeId(found.nodeId())
+                .setHost(found.host())
+                .setPort(found.port());
     }
 
     /** What there is of these topics, or of all for null. Creates none. */
