@@ -2,6 +2,7 @@
 package io.tailrace.cluster.bus;
 
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.PartitionImage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A node's claim to lead a partition. The receiver of a request checks it to fence a former leader. */
@@ -9,10 +10,7 @@ public record LeaderClaim(PartitionKey partition, int leaderEpoch) {
 
     /** Returns NONE if the image has this leader epoch, and otherwise the error that rejects the request. */
     public Errors check(ClusterImage image) {
-        int known = image.topic(partition.topicId())
-                .filter(topic -> partition.partition() < topic.partitions().size())
-                .map(topic -> topic.partitions().get(partition.partition()).leaderEpoch())
-                .orElse(-1);
+        int known = partition.in(image).map(PartitionImage::leaderEpoch).orElse(-1);
         if (known == leaderEpoch) {
             return Errors.NONE;
         }

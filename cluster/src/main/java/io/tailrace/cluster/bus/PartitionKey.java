@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.bus;
 
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -29,6 +32,13 @@ public record PartitionKey(Uuid topicId, String topic, int partition) {
     /** As {@link #shard(String, int, int)}, of this partition. */
     public int shard(int shardCount) {
         return shard(topic, partition, shardCount);
+    }
+
+    /** This partition as the image has it; empty if the image lacks it. */
+    public Optional<PartitionImage> in(ClusterImage image) {
+        return image.topic(topicId)
+                .filter(known -> partition < known.partitions().size())
+                .map(known -> known.partitions().get(partition));
     }
 
     public TopicPartition topicPartition() {

@@ -215,9 +215,6 @@ public final class ClusterLogs implements LogShards {
     }
 
     private static int leader(ClusterImage image, PartitionKey partition) {
-        return image.topic(partition.topicId())
-                .filter(topic -> partition.partition() < topic.partitions().size())
-                .map(topic -> topic.partitions().get(partition.partition()).leader())
-                .orElse(PartitionImage.NO_LEADER);
+        return partition.in(image).map(PartitionImage::leader).orElse(PartitionImage.NO_LEADER);
     }
 }

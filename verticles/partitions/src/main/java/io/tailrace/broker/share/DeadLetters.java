@@ -251,30 +251,30 @@ final class DeadLetters {
         return around.deadLetters()
                 .log()
                 .ask(open.to, append, Optional.of(leadership))
-                .compose(reply -> {
-                    Append.Result result = reply.results().get(0);
-                    switch (result.error()) {
-                        case NONE -> {
-                            sequence += open.letters.size();
-                            most = MOST;
-                            batch = null;
-                            setAside(open);
-                            return Future.succeededFuture();
-                        }
-                        case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
-                            return smaller(open);
-                        }
-                        case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH -> {
-                            // The topic has lost its end, or forgotten the producer.
-                            producerId = NOBODY;
-                            batch = null;
-                            unsure = true;
-                        }
-                        default -> {}
-                    }
-                    return Future.failedFuture(
-                            result.message() == null ? result.error().message() : result.message());
-                });
+                .compose(reply -> afterWrite(open, reply.results().get(0)));
+    }
+
+    private Future<Void> afterWrite(Batch open, Append.Result result) {
+        switch (result.error()) {
+            case NONE -> {
+                sequence += open.letters.size();
+                most = MOST;
+                batch = null;
+                setAside(open);
+                return Future.succeededFuture();
+            }
+            case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
+                return smaller(open);
+            }
+            case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH -> {
+                // The topic has lost its end, or forgotten the producer.
+                producerId = NOBODY;
+                batch = null;
+                unsure = true;
+            }
+            default -> {}
+        }
+        return Future.failedFuture(result.message() == null ? result.error().message() : result.message());
     }
 
     /** Only those that the batch was made for: others between them may have been given up since. */

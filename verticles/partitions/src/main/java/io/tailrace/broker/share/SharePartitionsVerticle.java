@@ -10,7 +10,6 @@ import io.tailrace.cluster.group.share.ShareRules;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
-import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.share.ShareKey;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -193,12 +192,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
     }
 
     private @Nullable PartitionImage led(ClusterImage image, PartitionKey partition) {
-        return image.topic(partition.topicId())
-                .map(TopicImage::partitions)
-                .filter(partitions -> partition.partition() < partitions.size())
-                .map(partitions -> partitions.get(partition.partition()))
-                .filter(it -> it.leader() == ports.nodeId())
-                .orElse(null);
+        return partition.in(image).filter(it -> it.leader() == ports.nodeId()).orElse(null);
     }
 
     /** Many images in a row are looked at once. */
