@@ -130,10 +130,12 @@ final class LeaderHost {
         HostedPartition partition = ticket.partition;
         Append request = ticket.append.request;
         Append.Part part = request.parts().get(ticket.part);
-        Append.Result kept = MirroredLogs.keepsOut(partition, request, part, nowMs);
-        if (kept != null) {
-            refuse(ticket, kept, nowMs);
-            return;
+        if (partition.isMirrored() || request.origin() == Append.Origin.MIRROR) {
+            Append.Result kept = MirroredLogs.keepsOut(partition, request, part, nowMs);
+            if (kept != null) {
+                refuse(ticket, kept, nowMs);
+                return;
+            }
         }
         int bytes = part.records().remaining();
         AppendOrigin origin = origin(request);

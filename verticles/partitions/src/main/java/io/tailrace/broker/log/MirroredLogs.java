@@ -41,13 +41,12 @@ final class MirroredLogs {
 
     private MirroredLogs() {}
 
-    /** The result of an append that must not reach the log, such as a client's before the switch or the mirror's after it; else null. */
+    /** For an append of the mirror, or to a mirrored partition: the result if it must not reach the log; else null. */
     static Append.@Nullable Result keepsOut(HostedPartition partition, Append request, Append.Part part, long nowMs) {
-        boolean isOfMirror = request.origin() == Append.Origin.MIRROR;
-        if (!partition.isMirrored()) {
-            return isOfMirror ? Append.Result.refused(Errors.FENCED_LEADER_EPOCH) : null;
-        }
-        if (isOfMirror) {
+        if (request.origin() == Append.Origin.MIRROR) {
+            if (!partition.isMirrored()) {
+                return Append.Result.refused(Errors.FENCED_LEADER_EPOCH);
+            }
             return partition.log().hasRoomForProducers(nowMs) ? null : NO_ROOM;
         }
         // A transaction of this cluster has no records here, and must be able to end.
