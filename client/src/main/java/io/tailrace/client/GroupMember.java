@@ -168,8 +168,8 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     /** There may be no time for the response to the last commit. Brokers handle the requests of a connection in order, so the member leaves right behind it. */
     private Future<?> leaveInHaste() {
         Future<Void> leaving = leave();
-        Future<Void> told = leaving.isComplete() ? leaving : protocol.leave();
-        return Future.join(leaving, told);
+        Future<Void> leaveSent = leaving.isComplete() ? leaving : protocol.leave();
+        return Future.join(leaving, leaveSent);
     }
 
     /** Commits acknowledged records and leaves the group. */
@@ -179,11 +179,13 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             topics.end();
             regularCommits.end();
             reader.remove(owned.keySet());
-            Future<Void> told = commitAtLast(owned).eventually(this::tellGroup).eventually(() -> {
-                drop(owned.keySet());
-                return Future.succeededFuture();
-            });
-            left = Attempts.within(vertx, LEAVE, told).recover(failure -> {
+            Future<Void> leaveSent = commitAtLast(owned)
+                    .eventually(this::tellGroup)
+                    .eventually(() -> {
+                        drop(owned.keySet());
+                        return Future.succeededFuture();
+                    });
+            left = Attempts.within(vertx, LEAVE, leaveSent).recover(failure -> {
                 log.warn(
                         "group {} has not confirmed that this member leaves: {}",
                         membership.group(),
@@ -196,8 +198,8 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     /** The group does not wait for a member that has found no coordinator yet. */
     private Future<Void> tellGroup() {
-        Future<Void> told = protocol.leave();
-        return wasMember || brokers.knowsCoordinator(membership.group()) ? told : Future.succeededFuture();
+        Future<Void> leaveSent = protocol.leave();
+        return wasMember || brokers.knowsCoordinator(membership.group()) ? leaveSent : Future.succeededFuture();
     }
 
     @Override

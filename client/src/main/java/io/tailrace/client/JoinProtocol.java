@@ -111,7 +111,7 @@ final class JoinProtocol implements GroupProtocol {
     public Future<Void> leave() {
         hasLeft = true;
         vertx.cancelTimer(timer);
-        Future<Void> told = instanceId != null || memberId.isEmpty()
+        Future<Void> leaveSent = instanceId != null || memberId.isEmpty()
                 ? Future.succeededFuture()
                 : brokers.coordinator(group)
                         .compose(connection -> connection.<LeaveGroupResponseData>ask(
@@ -120,7 +120,7 @@ final class JoinProtocol implements GroupProtocol {
                                         .setMembers(List.of(new MemberIdentity().setMemberId(memberId))),
                                 LEAVE_VERSION))
                         .mapEmpty();
-        return told.onComplete(done -> brokers.release(joins));
+        return leaveSent.onComplete(done -> brokers.release(joins));
     }
 
     // Joining

@@ -116,8 +116,8 @@ final class PackedRecords {
     }
 
     private CorruptRecordException damaged(RuntimeException damage) {
-        return damage instanceof CorruptRecordException told && told.getCause() != null
-                ? told
+        return damage instanceof CorruptRecordException corrupt && corrupt.getCause() != null
+                ? corrupt
                 : new CorruptRecordException(
                         "%s cannot be read at offset %d: %s".formatted(partition, nextOffset, damage.getMessage()),
                         damage);

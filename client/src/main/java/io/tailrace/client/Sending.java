@@ -117,14 +117,14 @@ final class Sending<K, V> {
         }
 
         private void tell() {
-            UniSubscriber<? super RecordMetadata> told = subscriber;
-            if (told == null) {
+            UniSubscriber<? super RecordMetadata> waiting = subscriber;
+            if (waiting == null) {
                 return;
             }
             if (cause != null) {
-                told.onFailure(cause);
+                waiting.onFailure(cause);
             } else {
-                told.onItem(where);
+                waiting.onItem(where);
             }
         }
 

@@ -56,8 +56,8 @@ public final class SharedRecord<K, V> {
     }
 
     private Uni<Void> say(byte type) {
-        Promise<Void> told = Promise.promise();
-        bridge.own().runOnContext(go -> held.say(type, told));
-        return bridge.uni(told::future);
+        Promise<Void> confirmed = Promise.promise();
+        bridge.own().runOnContext(go -> held.say(type, confirmed));
+        return bridge.uni(confirmed::future);
     }
 }

@@ -278,11 +278,11 @@ final class SharingMember implements Lifecycle.Part {
             Promise<Void> gone = Promise.promise();
             left = gone.future();
             sessions.values().forEach(session -> closed.add(session.close()));
-            Future<Void> told = Future.join(closed)
+            Future<Void> leaveSent = Future.join(closed)
                     .transform(any -> epoch == 0
                             ? Future.succeededFuture()
                             : heartbeat(LEAVES).mapEmpty());
-            Attempts.within(vertx, LEAVE, told).onComplete(any -> gone.complete());
+            Attempts.within(vertx, LEAVE, leaveSent).onComplete(any -> gone.complete());
         }
         return left;
     }

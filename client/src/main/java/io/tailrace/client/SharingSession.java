@@ -78,9 +78,9 @@ final class SharingSession {
             return deliveries;
         }
 
-        void say(byte type, Promise<Void> told) {
+        void say(byte type, Promise<Void> confirmed) {
             if (isAnswered || connection != connections) {
-                told.fail(new InvalidRecordStateException(
+                confirmed.fail(new InvalidRecordStateException(
                         isAnswered
                                 ? "something else was said of the record before"
                                 : "the connection was lost, and with it the lock: the record comes again"));
@@ -90,19 +90,19 @@ final class SharingSession {
                 isAnswered = true;
                 open--;
             }
-            said.add(new Said(partition, topic, record.offset(), type, told));
+            said.add(new Said(partition, topic, record.offset(), type, confirmed));
             turnSoon();
         }
     }
 
-    private record Said(TopicPartition partition, Uuid topic, long offset, byte type, Promise<Void> told) {}
+    private record Said(TopicPartition partition, Uuid topic, long offset, byte type, Promise<Void> confirmed) {}
 
     private final Vertx vertx;
     private final Brokers brokers;
     private final SharingMember member;
     private final int node;
     private final Use use = new Use("share", true);
-    private final Map<TopicPartition, Uuid> told = new HashMap<>();
+    private final Map<TopicPartition, Uuid> inSession = new HashMap<>();
     private Map<TopicPartition, Uuid> wanted = Map.of();
     private List<Said> said = new ArrayList<>();
 
@@ -149,7 +149,7 @@ final class SharingSession {
         }
         if (!said.isEmpty()) {
             acknowledge(epoch);
-        } else if (member.wantsRecords() && !(wanted.isEmpty() && told.isEmpty())) {
+        } else if (member.wantsRecords() && !(wanted.isEmpty() && inSession.isEmpty())) {
             fetch();
         }
     }
@@ -173,7 +173,7 @@ final class SharingSession {
                                 ? done.cause()
                                 : Errors.forCode(done.result().errorCode())
                                         .exception(done.result().errorMessage());
-                        now.forEach(each -> each.told().fail(why));
+                        now.forEach(each -> each.confirmed().fail(why));
                         lose(why);
                     }
                 })
@@ -219,9 +219,9 @@ final class SharingSession {
         for (Said each : all) {
             Errors error = error(answer, each);
             if (error == Errors.NONE) {
-                each.told().complete();
+                each.confirmed().complete();
             } else {
-                each.told().fail(error.exception());
+                each.confirmed().fail(error.exception());
             }
             if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
                 moved.add(each.partition());
@@ -246,7 +246,7 @@ final class SharingSession {
     // What it gets
 
     private void fetch() {
-        Set<TopicPartition> forgotten = new HashSet<>(told.keySet());
+        Set<TopicPartition> forgotten = new HashSet<>(inSession.keySet());
         forgotten.removeAll(wanted.keySet());
         ShareFetchRequestData request = new ShareFetchRequestData()
                 .setGroupId(member.group())
@@ -259,7 +259,7 @@ final class SharingSession {
                 .setBatchSize(MOST_RECORDS)
                 .setShareAcquireMode(RECORD_LIMIT);
         wanted.forEach((partition, id) -> {
-            if (!told.containsKey(partition)) {
+            if (!inSession.containsKey(partition)) {
                 FetchTopic topic = request.topics().find(id);
                 if (topic == null) {
                     topic = new FetchTopic().setTopicId(id);
@@ -271,11 +271,11 @@ final class SharingSession {
         if (epoch > 0) {
             forgotten.forEach(partition -> request.forgottenTopicsData()
                     .add(new ForgottenTopic()
-                            .setTopicId(told.getOrDefault(partition, Uuid.ZERO_UUID))
+                            .setTopicId(inSession.getOrDefault(partition, Uuid.ZERO_UUID))
                             .setPartitions(List.of(partition.partition()))));
         }
-        told.keySet().removeAll(forgotten);
-        told.putAll(wanted);
+        inSession.keySet().removeAll(forgotten);
+        inSession.putAll(wanted);
         isAsking = true;
         brokers.node(node, use)
                 .compose(connection -> connection.<ShareFetchResponseData>ask(request, VERSION))
@@ -300,7 +300,7 @@ final class SharingSession {
     private void take(ShareFetchResponseData answer) {
         List<Held> got = new ArrayList<>();
         Set<TopicPartition> moved = new HashSet<>();
-        Map.copyOf(told).forEach((partition, id) -> {
+        Map.copyOf(inSession).forEach((partition, id) -> {
             var topic = answer.responses().find(id);
             if (topic != null) {
                 for (PartitionData data : topic.partitions()) {
@@ -359,10 +359,10 @@ final class SharingSession {
         connections++;
         epoch = 0;
         open = 0;
-        told.clear();
+        inSession.clear();
         List<Said> left = said;
         said = new ArrayList<>();
-        left.forEach(each -> each.told().fail(why));
+        left.forEach(each -> each.confirmed().fail(why));
         // A new connection, so that the locks of the old one are free at once.
         brokers.release(use);
         if (!isClosed) {
@@ -378,8 +378,8 @@ final class SharingSession {
         isClosed = true;
         connections++;
         open = 0;
-        Future<Void> told = epoch == 0 ? Future.succeededFuture() : acknowledge(CLOSES);
-        return told.transform(any -> {
+        Future<Void> closed = epoch == 0 ? Future.succeededFuture() : acknowledge(CLOSES);
+        return closed.transform(any -> {
             brokers.release(use);
             return Future.succeededFuture();
         });

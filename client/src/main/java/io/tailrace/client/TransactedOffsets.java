@@ -58,16 +58,16 @@ final class TransactedOffsets {
             byMember.computeIfAbsent(source.member(), first -> new HashMap<>()).put(source.partition(), position);
         }
         positions.keySet().forEach(source -> source.ledger().isInTransaction(true));
-        List<Future<Void>> told = new ArrayList<>();
+        List<Future<Void>> commits = new ArrayList<>();
         byMember.forEach(
-                (member, offsets) -> told.add(member.commitIn(session, offsets, () -> positions.keySet().stream()
+                (member, offsets) -> commits.add(member.commitIn(session, offsets, () -> positions.keySet().stream()
                         .filter(source -> source.ledger().isLost())
                         .findAny()
                         .ifPresent(source -> {
                             throw isGone(source.partition());
                         }))));
-        foreign.forEach(one -> told.add(session.commitOffsets(one.group(), one.offsets())));
-        return Future.all(told).mapEmpty();
+        foreign.forEach(one -> commits.add(session.commitOffsets(one.group(), one.offsets())));
+        return Future.all(commits).mapEmpty();
     }
 
     private static CommitFailedException isGone(TopicPartition partition) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * AppendResult r = shard.partition(tp).append(batches, epoch, origin, terms, now);  // any number: staged
- * TurnEnd end = shard.endTurn(now);                // one gathering write per partition; failures are told here
+ * TurnEnd end = shard.endTurn(now);                // one gathering write per partition; failures are reported here
  * if (!end.ticket().isEmpty()) {
  *     syncThread: end.ticket().sync();             // blocking, off the shard's thread
  *     shard.onSynced(end.ticket());                // back on it: durableEndOffset() of its logs has moved

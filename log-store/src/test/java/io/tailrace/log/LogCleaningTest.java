@@ -20,7 +20,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who may change a log while a pass works on a picture of it, and what becomes of the pass then. */
+/** What may change a log while a pass works on a snapshot of it, and what becomes of the pass. */
 class LogCleaningTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);

@@ -31,7 +31,7 @@ final class MoveSimulation {
         return directories;
     }
 
-    /** A log is wanted in one of the directories, a piece is taken to be copied, or it comes back. Tells which. */
+    /** A log is wanted in one of the directories, a piece is taken to be copied, or it comes back. Returns which of these happened. */
     String step(ShardLog shard, int partitions) {
         if (comeBack(shard)) {
             return "copied";

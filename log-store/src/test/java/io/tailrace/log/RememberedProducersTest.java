@@ -21,8 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A log that has forgotten nobody knows that also after a restart, a crash or a cut, though it is loaded from a snapshot then: a new page of the gateway
- * begins at sequence 0 with it.
+ * A log that has forgotten no producer knows that after a restart, a crash or a truncation too, although it is loaded from a snapshot. A new
+ * page of the gateway then begins at sequence 0.
  */
 class RememberedProducersTest {
 

@@ -27,7 +27,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
-/** A log that leaves the memory since nobody uses it, and comes back. */
+/** An unused log leaves the memory, and comes back. */
 class RestingLogTest {
 
     private static final TopicPartition T0 = new TopicPartition("t", 0);

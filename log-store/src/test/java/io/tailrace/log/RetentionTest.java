@@ -112,7 +112,7 @@ class RetentionTest {
         PartitionLog idle = again.partition(PARTITION).orElseThrow();
         assertThat(idle.mayHaveOldSegments(600)).isFalse();
 
-        disk.allModifiedMs(0); // which nobody sees
+        disk.allModifiedMs(0); // which the log does not notice
 
         assertThat(idle.mayHaveOldSegments(1_500)).isFalse();
         assertThat(idle.mayHaveOldSegments(1_501)).isTrue();

@@ -431,7 +431,7 @@ final class ShardSimulation {
         moves.count(shard);
         moves.forget();
         try {
-            unused.clear(); // told anew by what the start finds
+            unused.clear(); // the start reports them again
             unused.addAll(models.keySet());
             shard = open();
             assertThat(shard.openFailures()).isEmpty();

@@ -18,7 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** What a ticket does is the same whoever helps with it, and in whatever order. */
+/** A ticket has the same result with any helper threads, in any order. */
 class SyncTicketTest {
 
     private static final int PARTITIONS = 30;
@@ -123,7 +123,7 @@ class SyncTicketTest {
         assertThat(shard.partitions()).noneMatch(PartitionLog::isOnline);
     }
 
-    /** Found by chaos: all logs were offline for good, and nobody was told, since the failure was taken for a passing one. */
+    /** Found by chaos: all logs stayed offline without a report, because the failure was taken for a temporary one. */
     @Test
     void aFullDiskKeepsTheOldCheckpointAndTheLogsGoOn() {
         Logs.sync(shard, writeToAll());

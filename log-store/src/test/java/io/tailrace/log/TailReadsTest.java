@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-/** Whoever reads what was just written is led to it by memory, however long the log is. Counted, not timed. */
+/** A read of recent records finds them from memory, however long the log is. Counted, not timed. */
 class TailReadsTest {
 
     private static final int LOGS = 5;

@@ -173,7 +173,7 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** Keeps what each node that runs has in its heap as {@code heapN.hprof}, for who looks for the reason of what should not have happened. */
+    /** Writes the heap of each running node to {@code heapN.hprof}, to investigate an anomaly. */
     public void dumpHeaps() throws IOException {
         for (int node = 1; node <= places.size(); node++) {
             Process process = running.get(node);
@@ -197,7 +197,7 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** The processor time that the node's process has used; none if it does not run, or the system does not tell. */
+    /** The CPU time of the node's process; zero if it does not run, or the system does not report it. */
     public Duration cpu(int node) {
         Process process = running.get(node);
         return process == null

@@ -198,6 +198,6 @@ final class TransactionAnswers {
         }
         coordinator.request(
                 new TransactionRequest.Told(ending.transactionalId(), ending.producerId(), ending.producerEpoch()),
-                told -> {});
+                unused -> {});
     }
 }

@@ -218,17 +218,20 @@ final class NodeMetadata {
     /** The endpoint of Kafka's protocol over WebSocket: the gateway's port, on the advertised host of the first listener if there is one. */
     private Endpoint webSocketEndpoint() {
         ListenerAddress bound = config.http().webSocketListener();
-        Optional<String> told = config.listeners().advertised().stream()
+        Optional<String> advertised = config.listeners().advertised().stream()
                 .map(ListenerAddress::host)
                 .findFirst();
         return endpoint(config.http()
                 .advertised()
                 .orElseGet(() -> new ListenerAddress(
-                        bound.name(), bound.securityProtocol(), told.orElseGet(() -> hostOf(bound)), bound.port())));
+                        bound.name(),
+                        bound.securityProtocol(),
+                        advertised.orElseGet(() -> hostOf(bound)),
+                        bound.port())));
     }
 
-    private static Endpoint endpoint(ListenerAddress told) {
-        return new Endpoint(told.name(), told.securityProtocol(), told.host(), told.port());
+    private static Endpoint endpoint(ListenerAddress advertised) {
+        return new Endpoint(advertised.name(), advertised.securityProtocol(), advertised.host(), advertised.port());
     }
 
     private Endpoint endpointOf(ListenerAddress bound) {

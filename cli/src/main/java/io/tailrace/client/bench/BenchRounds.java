@@ -113,7 +113,7 @@ final class BenchRounds {
 
     /** What became of the rounds, in a sentence or two. */
     String summary() {
-        StringBuilder told = new StringBuilder()
+        StringBuilder text = new StringBuilder()
                 .append(rules.rounds())
                 .append(" of each workload on each broker, in turn; ")
                 .append(warmUps)
@@ -124,9 +124,9 @@ final class BenchRounds {
                 .append(Report.number(100 * rules.othersShare()))
                 .append(" % of the machine's CPU meanwhile");
         if (!without.isEmpty()) {
-            told.append(". No round counts of ").append(String.join(", ", without));
+            text.append(". No round counts of ").append(String.join(", ", without));
         }
-        return told.toString();
+        return text.toString();
     }
 
     /** The order of the targets, for {@code rounds} runs of each of {@code targetCount} targets. */

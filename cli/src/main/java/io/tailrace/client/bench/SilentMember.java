@@ -61,22 +61,22 @@ final class SilentMember extends Thread {
         int epoch = 0;
         List<ConsumerGroupHeartbeatRequestData.TopicPartitions> owned = List.of();
         while (!vanished) {
-            ConsumerGroupHeartbeatResponseData told = socket.ask(
+            ConsumerGroupHeartbeatResponseData response = socket.ask(
                             request(epoch, owned), ConsumerGroupHeartbeatResponse.class)
                     .data();
-            Errors error = Errors.forCode(told.errorCode());
+            Errors error = Errors.forCode(response.errorCode());
             if (error != Errors.NONE && !(error.exception() instanceof RetriableException)) {
                 throw new IllegalStateException("the member was refused: " + error);
             }
             if (error == Errors.NONE) {
-                epoch = told.memberEpoch();
+                epoch = response.memberEpoch();
                 held = owned.stream().mapToInt(each -> each.partitions().size()).sum();
-                if (told.assignment() != null) {
-                    owned = owned(told.assignment());
+                if (response.assignment() != null) {
+                    owned = owned(response.assignment());
                     continue; // it reports the new assignment at once
                 }
             }
-            Thread.sleep(Math.max(100, told.heartbeatIntervalMs()));
+            Thread.sleep(Math.max(100, response.heartbeatIntervalMs()));
         }
     }
 

@@ -43,7 +43,7 @@ record Server(List<Address> brokers, Map<String, String> properties) {
 
     static Server of(TypedCommand call, Map<String, String> environment) {
         Map<String, String> properties = new HashMap<>(Profiles.chosen(call, environment));
-        Optional<String> told = call.value("--server").or(() -> Optional.ofNullable(environment.get("TAILRACE_SERVER"))
+        Optional<String> given = call.value("--server").or(() -> Optional.ofNullable(environment.get("TAILRACE_SERVER"))
                 .filter(name -> !name.isBlank()));
         call.value("--command-config").ifPresent(file -> properties.putAll(PropertyFile.read(Path.of(file))));
         properties.putAll(call.pairs("--property"));
@@ -54,7 +54,7 @@ record Server(List<Address> brokers, Map<String, String> properties) {
         }
         call.value("--login").ifPresent(login -> logIn(properties, login, environment.get("TAILRACE_PASSWORD")));
         String servers =
-                told.or(() -> Optional.ofNullable(properties.get(SERVERS))).orElse("localhost:9092");
+                given.or(() -> Optional.ofNullable(properties.get(SERVERS))).orElse("localhost:9092");
         return new Server(Address.list(servers), properties);
     }
 

@@ -157,8 +157,8 @@ final class TopicEdits {
                 AlterConfigsResource topic = new AlterConfigsResource()
                         .setResourceType(Topics.RESOURCE)
                         .setResourceName(name);
-                configs.forEach((key, told) -> {
-                    String value = Amount.forKey(key, told);
+                configs.forEach((key, given) -> {
+                    String value = Amount.forKey(key, given);
                     topic.configs()
                             .add(new AlterableConfig()
                                     .setName(key)

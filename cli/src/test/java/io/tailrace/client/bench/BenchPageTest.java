@@ -33,7 +33,7 @@ class BenchPageTest {
                 .noneMatch(line -> line.contains("mrec"));
     }
 
-    /** Whoever renames a measure renames it on the page. */
+    /** A renamed measure must be renamed on the page too. */
     @Test
     void namesEveryWorkloadOfThePage() {
         assertThat(Suite.of(Suite.page(), 1)).extracting(Workload::name).hasSize(8);

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Appends batches to partitions that this node leads.
  *
- * <p><b>Buffers.</b> The shard writes offsets, leader epoch and, where the topic says so, timestamps into the batch headers, in place; nobody
- * else may touch the bytes until the reply. They are not read after the reply.
+ * <p><b>Buffers.</b> The shard writes offsets, leader epoch and, where the topic says so, timestamps into the batch headers, in place. The
+ * sender must not touch the bytes until the reply. They are not read after the reply.
  *
  * <p><b>When the reply comes.</b> acks=0: when the batches are written, without waiting for the disk. acks=1: when they count as durable here
  * under the topic's flush settings. acks=-1: when the high watermark has passed them, or {@code deadlineMs} is over
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Append(Origin origin, short acks, long deadlineMs, List<Part> parts) implements LogRequest<Append.Reply> {
 
-    /** Who appends; decides which checks apply. */
+    /** The sender of an append; decides which checks apply. */
     public enum Origin {
         /** A client: no control batches; full validation. */
         CLIENT,

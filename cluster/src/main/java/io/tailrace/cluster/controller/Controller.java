@@ -80,7 +80,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private State state = State.FOLLOWING;
     private long term;
 
-    /** Who led the metadata log before this node, as far as it knows. */
+    /** The previous leader of the metadata log, as far as this node knows. */
     private int predecessor = NOBODY;
 
     private LogPosition position = LogPosition.START;

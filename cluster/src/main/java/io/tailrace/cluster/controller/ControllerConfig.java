@@ -9,12 +9,12 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What a controller is told once, at start.
+ * The settings of a controller, fixed at its start.
  *
  * @param nodeId the node that it runs on
  * @param clusterId the cluster that the node's data belongs to; becomes the id of a cluster that is yet to be formed
  * @param features what this program supports, by feature name
- * @param incarnationId of the process: who registers under this node's id with another one is a second process; empty not to look
+ * @param incarnationId of this process: another one under this node's id is a second process; empty to skip the check
  * @param internalTopics what the topics of coordinators are meant to be; the controller does not create them, but adds replicas that are missing
  * @param restored the first records of a cluster that is restored from a backup; else empty
  */
@@ -92,7 +92,7 @@ public record ControllerConfig(
                 restored);
     }
 
-    /** The highest level of each feature, as a node tells the controller. */
+    /** The highest level of each feature, as a node reports it to the controller. */
     public Map<String, Short> highestLevels() {
         Map<String, Short> highest = new HashMap<>();
         features.forEach((feature, levels) -> highest.put(feature, levels.highest()));

@@ -239,9 +239,9 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         if (unit == null) {
             return;
         }
-        Errors told = AppendErrors.forClient(error);
+        Errors clientError = AppendErrors.forClient(error);
         if (!AppendErrors.provesNothingWritten(error)) {
-            refuseAll(told, effects);
+            refuseAll(clientError, effects);
             load(effects);
             return;
         }
@@ -249,9 +249,9 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         queue.drain().forEach(later -> followUps.addAll(later.followUps()));
         journal.rollBackTo(unit.journalStart());
         // All waiting requests depend on state that is gone.
-        refuseAll(told, effects);
-        followUps.forEach(
-                followUp -> turn(nowMs, effects, (coordinator, turn) -> coordinator.onRefused(followUp, told, turn)));
+        refuseAll(clientError, effects);
+        followUps.forEach(followUp ->
+                turn(nowMs, effects, (coordinator, turn) -> coordinator.onRefused(followUp, clientError, turn)));
     }
 
     private void onWoken(long nowMs, List<CoordinatorEffect<A>> effects) {

@@ -121,13 +121,13 @@ public sealed interface ControllerRequest {
         UNSAFE
     }
 
-    /** A block of producer ids nobody else gets. Answered by {@link ControllerReply.ProducerIdsAllocated}. */
+    /** A block of producer ids for one node alone. Answered by {@link ControllerReply.ProducerIdsAllocated}. */
     record AllocateProducerIds(int nodeId, long brokerEpoch) implements ControllerRequest {}
 
     /**
      * Answered by {@link ControllerReply.LeadersElected}.
      *
-     * @param unclean whether a replica out of sync may lead if nobody else can; else the preferred leader is elected
+     * @param unclean whether a replica out of sync may lead if no other can; else the preferred leader is elected
      * @param partitions empty for all
      */
     record ElectLeaders(boolean unclean, Optional<List<TopicPartition>> partitions) implements ControllerRequest {}
@@ -267,7 +267,7 @@ public sealed interface ControllerRequest {
         }
     }
 
-    /** @param readable whether the node can lead on until somebody else can: it reads and writes, but some of what it has is corrupt */
+    /** @param readable whether the node can lead until another one can: it reads and writes, but a part of its log is corrupt */
     record FailedReplica(Uuid topicId, int partition, boolean readable) {}
 
     /** @param brokerEpoch of the node as the leader knows it from its fetches; -1 if it does not, then it is not compared */

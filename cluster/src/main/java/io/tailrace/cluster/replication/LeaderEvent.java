@@ -25,7 +25,7 @@ public sealed interface LeaderEvent<T> {
     /** This node leads no longer, or the partition is gone. */
     record Resigned<T>(Errors error) implements LeaderEvent<T> {}
 
-    /** Somebody wants to append. @param leaderEpoch the epoch he believes in, or -1 */
+    /** A request to append. @param leaderEpoch the epoch that the sender expects, or -1 */
     record AppendRequested<T>(T ticket, short acks, int leaderEpoch) implements LeaderEvent<T> {}
 
     /** The log took the batches of a ticket, or had them already; they end at {@code endOffset} (exclusive). */
@@ -97,7 +97,7 @@ public sealed interface LeaderEvent<T> {
      */
     record Keeping(FollowerSession<?> session, int lastFetchedEpoch, long highWatermark) {}
 
-    /** The log has more, or starts later: followers whose positions are kept have to hear of it, and those that had all have it no longer. */
+    /** The log has grown or starts later. Followers with kept positions need a response, and are no longer at the end. */
     record LogChanged<T>() implements LeaderEvent<T> {}
 
     /**

@@ -111,16 +111,15 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     /**
-     * Whether the high watermark is known to be as high as any leader before has told. While it is not, the answer to "where does the log end"
-     * is OFFSET_NOT_AVAILABLE (KIP-207).
+     * Whether the high watermark is known to be as high as that of any earlier leader. Until then, a request for the end of the log
+     * gets OFFSET_NOT_AVAILABLE (KIP-207).
      */
     public boolean knowsHighWatermark() {
         return highWatermark.offset() >= epochStartOffset;
     }
 
     /**
-     * Below this (exclusive) no replica has records any more, of those whose nodes live (KIP-107); -1 while one of them has not been heard of in this
-     * epoch.
+     * The lowest log start among the replicas on live nodes (KIP-107); -1 while one of them has not fetched in this epoch.
      *
      * @param logStartOffset of the local log
      */
@@ -136,13 +135,13 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return lowest;
     }
 
-    /** Whether the position that this follower told last is kept: it is not to be answered until {@link LeaderEffect.Answer} says so. */
+    /** Whether the follower's last position is kept: it gets no response until {@link LeaderEffect.Answer}. */
     public boolean keeps(int followerId) {
         FollowerProgress follower = followers.get(followerId);
         return follower != null && follower.isKept();
     }
 
-    /** Whether {@link LeaderEvent.LogChanged} is of interest to anybody. */
+    /** Whether {@link LeaderEvent.LogChanged} concerns any follower. */
     public boolean hasFollowerAtEnd() {
         for (FollowerProgress follower : followers.values()) {
             if (follower.isAtEnd()) {
@@ -292,7 +291,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return effects;
     }
 
-    /** Whether this fetch could be repeated for ever without an effect or an answer that tells anything. */
+    /** Whether this fetch could be repeated for ever without an effect or a new response. */
     private boolean hasNothingToSay(
             LeaderEvent.FollowerFetched<T> fetched, FollowerProgress follower, LeaderEvent.Keeping keeping) {
         long end = fetched.logEndOffset();
@@ -414,7 +413,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 if (proposalLost) {
                     proposalUnsent = true; // this one was refused; one sent before may still be on its way
                 } else {
-                    inSync.drop(); // refused for good, so nobody can be elected from it
+                    inSync.drop(); // refused for good, so the controller cannot elect from it
                     advance(effects, nowMs);
                 }
             }
@@ -422,7 +421,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
             // next one.
             case FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION -> {}
             default -> {
-                proposalUnsent = true; // nobody knows whether it arrived; to say it twice does no harm
+                proposalUnsent = true; // it may not have arrived; a repetition does no harm
                 proposalLost = true;
             }
         }

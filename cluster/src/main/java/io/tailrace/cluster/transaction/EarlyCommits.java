@@ -19,15 +19,16 @@ import java.util.Map;
 final class EarlyCommits {
 
     /** The producers that were asked to retry, by transactional id. */
-    private final Map<String, ProducerIdentity> told = new HashMap<>();
+    private final Map<String, ProducerIdentity> retried = new HashMap<>();
 
     /** Whether the producer should retry; true once for each epoch. */
     boolean asksTooEarly(End commit) {
         ProducerIdentity producer = new ProducerIdentity(commit.producerId(), commit.producerEpoch());
-        return commit.protocol() instanceof OwnEpoch && !producer.equals(told.put(commit.transactionalId(), producer));
+        return commit.protocol() instanceof OwnEpoch
+                && !producer.equals(retried.put(commit.transactionalId(), producer));
     }
 
     void forget(String transactionalId) {
-        told.remove(transactionalId);
+        retried.remove(transactionalId);
     }
 }

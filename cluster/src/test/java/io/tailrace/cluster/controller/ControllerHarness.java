@@ -176,7 +176,7 @@ public final class ControllerHarness {
         return new IsrChange(id(), 0, leaderEpoch, partitionEpoch, members);
     }
 
-    /** What a leader is told that asks for a change of {@link #partition}. */
+    /** The reply to a leader that proposes a change of {@link #partition}. */
     public AlteredPartition alter(int leader, IsrChange change) {
         var reply = (PartitionsAltered)
                 ask(new AlterPartition(leader, broker(leader).epoch(), List.of(change)));

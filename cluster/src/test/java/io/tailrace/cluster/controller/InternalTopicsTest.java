@@ -59,7 +59,7 @@ class InternalTopicsTest {
                 .toList();
     }
 
-    /** All replicas of a partition have caught up, as its leader tells. */
+    /** The leader of a partition reports that all replicas have caught up. */
     private void caughtUp(PartitionImage partition) {
         List<IsrMember> isr = partition.replicas().stream()
                 .map(it -> new IsrMember(it, harness.broker(it).epoch()))

@@ -93,7 +93,7 @@ class NodeDecisionsTest {
                 .isEqualTo(Outcome.ok());
     }
 
-    /** All nodes were killed at once. Who has a node's directory need not wait until that node's session is over. */
+    /** All nodes were killed at once. A process with a node's directory need not wait for the end of that node's session. */
     @Test
     void takesANodeThatStartsTogetherWithItsControllerAtOnce() {
         runs(2, "directory");

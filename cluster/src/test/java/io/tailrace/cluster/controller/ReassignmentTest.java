@@ -13,7 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Whom a reassignment takes out, and when: what was committed must not be left to fewer than have to be in sync. */
+/** Which replicas a reassignment removes, and when: committed records must stay on as many replicas as have to be in sync. */
 class ReassignmentTest {
 
     private final ControllerHarness harness = ControllerHarness.leadingThree();

@@ -89,14 +89,14 @@ final class CopiedPartitions {
         return taken;
     }
 
-    /** How many positions were told to the leader since the last call. */
+    /** How many positions were sent to the leader since the last call. */
     int told() {
         int taken = told;
         told = 0;
         return taken;
     }
 
-    /** Where everybody is with every partition. */
+    /** The state of every partition on every node. */
     String state() {
         StringBuilder state = new StringBuilder();
         for (int partition = 0; partition < partitions.size(); partition++) {
@@ -205,7 +205,7 @@ final class CopiedPartitions {
 
     // ---- a follower
 
-    /** It hears who leads, and in which epoch. */
+    /** The node learns the leader and its epoch. */
     void hear(int followerId, int partition) {
         follow(followerId, partition, new FollowerEvent.Followed(LEADER, partitions.get(partition).leaderEpoch), 0);
     }
@@ -245,7 +245,7 @@ final class CopiedPartitions {
         }
     }
 
-    /** One fetch for all that there is to tell. */
+    /** One fetch with all changed positions. */
     void fetch(int followerId, Fate fate) {
         Follower follower = followers.get(followerId);
         List<Told> positions = new ArrayList<>();

@@ -39,7 +39,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 of three. Its host opens and deletes what it is told to, unless a test says that its disk is full. */
+/** Node 1 of three. Its host opens and deletes logs on request, unless a test fills its disk. */
 class ReplicaRolesTest {
 
     private static final int SELF = 1;

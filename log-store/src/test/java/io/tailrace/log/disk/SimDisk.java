@@ -234,7 +234,7 @@ public final class SimDisk implements Disk {
         return modifiedMs;
     }
 
-    /** The time that every file tells. */
+    /** The modification time of every file. */
     public void allModifiedMs(long timeMs) {
         modifiedMs = timeMs;
     }

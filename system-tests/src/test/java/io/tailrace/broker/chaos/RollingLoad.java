@@ -24,8 +24,8 @@ import org.apache.kafka.common.serialization.VoidDeserializer;
 import org.apache.kafka.common.serialization.VoidSerializer;
 
 /**
- * A stock producer that writes to all partitions in turn, and a stock consumer in a group that reads them, while a cluster is worked on. What either
- * of them tells its application is kept: a callback with an error, an exception of {@code poll}. What they mend by themselves is not.
+ * A stock producer that writes to all partitions in turn, and a stock consumer in a group that reads them, while a cluster changes. It keeps
+ * the errors that reach the application, by a callback or from {@code poll}, but not those that the clients retry.
  */
 final class RollingLoad implements AutoCloseable {
 
@@ -78,7 +78,7 @@ final class RollingLoad implements AutoCloseable {
         return all;
     }
 
-    /** What the application was told of. */
+    /** The errors that reached the application. */
     List<String> errors() {
         return List.copyOf(errors);
     }

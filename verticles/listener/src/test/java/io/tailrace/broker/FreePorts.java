@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Ports for nodes that come back where they were, or that must know of each other before they start. Whoever can do with any port binds port 0.
+ * Ports for nodes that come back where they were, or that must know of each other before they start. Other tests bind port 0.
  *
  * <p>A port found here is free until it is bound, perhaps seconds later, and again while its node is down. So it is below those that the system
  * hands out by itself (from 32768 on Linux), and never given twice.

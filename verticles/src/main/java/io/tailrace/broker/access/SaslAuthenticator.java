@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * state    | SaslHandshake                     | SaslAuthenticate
  * NEW      | CHOSEN, or the mechanisms there are | ILLEGAL_SASL_STATE
  * CHOSEN   | ILLEGAL_SASL_STATE                | next token; then KNOWN; or REFUSED, after a moment
- * KNOWN    | CHOSEN: to show again who it is (KIP-368); it stays who it was | ILLEGAL_SASL_STATE
+ * KNOWN    | CHOSEN: to log in again (KIP-368), as the same user             | ILLEGAL_SASL_STATE
  * REFUSED  | ILLEGAL_SASL_STATE                | ILLEGAL_SASL_STATE
  * </pre>
  *

@@ -178,14 +178,14 @@ final class TokenCheck {
 
     /** None if the token does not name any, or not as texts. */
     private List<String> groups(Map<String, Object> claims) {
-        Object told = claims.get(groupsClaim);
-        if (told == null) {
-            told = claims;
+        Object claim = claims.get(groupsClaim);
+        if (claim == null) {
+            claim = claims;
             for (String part : groupsClaim.split("\\.", -1)) {
-                told = told instanceof Map<?, ?> within ? within.get(part) : null;
+                claim = claim instanceof Map<?, ?> within ? within.get(part) : null;
             }
         }
-        return switch (told) {
+        return switch (claim) {
             case String one -> List.of(one);
             case Collection<?> several ->
                 several.stream().map(String::valueOf).distinct().toList();

@@ -15,7 +15,7 @@ final class Repeats {
     private final long windowMs;
 
     /** When each was last logged, the oldest first. */
-    private final Map<Deed, Long> told = new LinkedHashMap<>() {
+    private final Map<Deed, Long> reportedAtMs = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Deed, Long> eldest) {
             return size() > REMEMBERED_MAX;
@@ -29,12 +29,12 @@ final class Repeats {
 
     /** Whether to log it, because the last time was long enough ago. */
     boolean isNew(Deed deed, long nowMs) {
-        Long last = told.get(deed);
+        Long last = reportedAtMs.get(deed);
         if (last != null && nowMs - last < windowMs) {
             return false;
         }
-        told.remove(deed);
-        told.put(deed, nowMs);
+        reportedAtMs.remove(deed);
+        reportedAtMs.put(deed, nowMs);
         return true;
     }
 }

@@ -89,9 +89,9 @@ final class Banner {
     /** The advertised address, or else the one that the listener is bound to. */
     private static String dialled(ListenerAddress bound, BrokerConfig config, Map<String, Integer> ports) {
         return config.listeners().advertised().stream()
-                .filter(told -> told.name().equals(bound.name()))
+                .filter(advertised -> advertised.name().equals(bound.name()))
                 .findFirst()
-                .map(told -> dialled(told.host(), told.port()))
+                .map(advertised -> dialled(advertised.host(), advertised.port()))
                 .orElseGet(() -> dialled(bound.host(), ports.getOrDefault(bound.name(), bound.port())));
     }
 

@@ -242,8 +242,8 @@ public final class ConfigLoader {
                 }
             }
         });
-        idle.forEach((told, names) -> settings.warning(String.join(", ", names)
-                + told.replace("%s nothing", names.size() == 1 ? "does nothing" : "do nothing")));
+        idle.forEach((reason, names) -> settings.warning(String.join(", ", names)
+                + reason.replace("%s nothing", names.size() == 1 ? "does nothing" : "do nothing")));
     }
 
     private Optional<Settings.Origin> find(SmallRyeConfig layered, String name) {

@@ -47,11 +47,11 @@ public final class ClusterApis implements KafkaApis {
         }
         // Other nodes take over the share of a stopping node, and their responses are better than none.
         return Future.join(answers).transform(any -> {
-            List<ApiMessage> told = answers.stream()
+            List<ApiMessage> responses = answers.stream()
                     .filter(Future::succeeded)
                     .map(Future::result)
                     .toList();
-            return told.isEmpty() ? answers.get(0) : Future.succeededFuture(RequestParts.merged(told));
+            return responses.isEmpty() ? answers.get(0) : Future.succeededFuture(RequestParts.merged(responses));
         });
     }
 }

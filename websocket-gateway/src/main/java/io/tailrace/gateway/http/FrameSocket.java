@@ -145,8 +145,8 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
         return inflate != null;
     }
 
-    void listen(Listener told) {
-        listener = told;
+    void listen(Listener receiver) {
+        listener = receiver;
     }
 
     /** Returns the channel to which encoded frames are written. */
@@ -318,10 +318,10 @@ final class FrameSocket extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext same) {
-        Listener told = listener;
+        Listener receiver = listener;
         listener = Listener.NOBODY;
         begun = null;
-        context.dispatch(ended -> told.onClosed());
+        context.dispatch(ended -> receiver.onClosed());
     }
 
     /** Handles the node's shutdown, which does not wait long for clients. */

@@ -181,7 +181,7 @@ final class Handshakes {
                 Answers.error(ErrorCode.NOT_AUTHORIZED, text).put("type", "err").encode();
         request.toWebSocket()
                 .compose(socket -> socket.writeTextMessage(frame)
-                        .compose(told -> socket.close(STRANGER, "this origin is not admitted")))
+                        .compose(written -> socket.close(STRANGER, "this origin is not admitted")))
                 .onFailure(lost -> LOG.debug("a page that is not admitted went away", lost));
     }
 

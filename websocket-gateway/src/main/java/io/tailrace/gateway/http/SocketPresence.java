@@ -192,7 +192,7 @@ final class SocketPresence {
 
         private final ClientFrame.Watch frame;
         private final Room room;
-        private @Nullable MemberList told;
+        private @Nullable MemberList sentList;
         private @Nullable MemberList newest;
 
         Watch(ClientFrame.Watch frame, Room room) {
@@ -207,12 +207,12 @@ final class SocketPresence {
         }
 
         void tell() {
-            MemberList before = told;
+            MemberList before = sentList;
             MemberList now = newest;
             if (now == null || now == before || writer.isFull() || watches.get(frame.id()) != this) {
                 return;
             }
-            told = now;
+            sentList = now;
             if (before == null) {
                 writer.send(new ServerFrame.Present(frame.id(), now.members(), now.more()));
                 return;

@@ -300,10 +300,10 @@ public final class Presence implements Shareable {
 
     /** A message of another node about its members. */
     private void hear(Message<JsonObject> message) {
-        JsonObject told = message.body();
-        int node = told.getInteger("from");
+        JsonObject report = message.body();
+        int node = report.getInteger("from");
         boolean understood = peers.computeIfAbsent(node, it -> new PeerMembers(attendance, node))
-                .hear(told, System.currentTimeMillis());
+                .hear(report, System.currentTimeMillis());
         publish();
         message.reply(understood);
     }

@@ -42,7 +42,7 @@ final class ShareLine {
     private static final int MOST_BYTES = 1 << 20;
     private static final Credit.Grant NOTHING = new Credit.Grant(0, 0);
 
-    private record Said(int partition, List<Long> offsets, ShareAnswer as, Promise<Void> told) {}
+    private record Said(int partition, List<Long> offsets, ShareAnswer as, Promise<Void> confirmed) {}
 
     private final ShareSubscription member;
     private final int node;
@@ -175,10 +175,10 @@ final class ShareLine {
     }
 
     Future<Void> answer(int partition, List<Long> offsets, ShareAnswer as) {
-        Promise<Void> told = Promise.promise();
-        said.add(new Said(partition, offsets, as, told));
+        Promise<Void> confirmed = Promise.promise();
+        said.add(new Said(partition, offsets, as, confirmed));
         turn();
-        return told.future();
+        return confirmed.future();
     }
 
     private void acknowledge(int withEpoch) {
@@ -201,9 +201,9 @@ final class ShareLine {
 
     private static void tell(Said said, Errors error) {
         if (error == Errors.NONE) {
-            said.told().complete();
+            said.confirmed().complete();
         } else {
-            said.told().fail(error.exception());
+            said.confirmed().fail(error.exception());
         }
     }
 

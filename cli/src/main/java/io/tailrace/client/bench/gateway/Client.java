@@ -183,7 +183,7 @@ final class Client {
                 }
                 opened();
             }
-            case "err", "gap" -> throw new IllegalStateException("client " + number + " was told " + frame.encode());
+            case "err", "gap" -> throw new IllegalStateException("client " + number + " received " + frame.encode());
             default -> {}
         }
     }

@@ -95,18 +95,18 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
             turn.persist(ShareRecords.epoch(groupId, group.epoch() + 1, hash));
         }
         retarget(group, turn);
-        ShareMember told = tell(group, beat.memberId(), turn);
+        ShareMember assignedMember = tell(group, beat.memberId(), turn);
         keepAlive(group, beat.memberId(), turn);
         boolean news = beat.joins()
                 || beat.topicNames() != null
-                || beat.memberEpoch() != told.memberEpoch()
-                || (before != null && !before.assigned().equals(told.assigned()));
+                || beat.memberEpoch() != assignedMember.memberEpoch()
+                || (before != null && !before.assigned().equals(assignedMember.assigned()));
         return new Beaten(
                 Errors.NONE,
                 null,
-                told.memberEpoch(),
+                assignedMember.memberEpoch(),
                 rules.heartbeatIntervalMs(topics.groupConfigs(groupId)),
-                news ? told.assigned() : null,
+                news ? assignedMember.assigned() : null,
                 toPrepare);
     }
 

@@ -41,8 +41,8 @@ import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the controller does for one thing costs the same in a cluster that has ten times as much. Counted in allocated bytes: who looks at everything
- * makes something of it.
+ * One operation of the controller costs the same in a cluster of ten times the size. The cost is counted in allocated bytes, because a scan
+ * of everything allocates.
  */
 class GrowthTest {
 
@@ -102,7 +102,7 @@ class GrowthTest {
         assertThat(perImageOfANode(large)).isLessThan(2 * perImageOfANode(small));
     }
 
-    /** Node 2, which copies or leads all there is. Its disk takes what it is told to open. */
+    /** Node 2, which follows or leads all partitions. Its disk opens every log. */
     private static final class Node implements LocalLogs {
 
         private final Map<TopicPartition, Uuid> stored = new HashMap<>();

@@ -148,7 +148,7 @@ class ManyNodesTest {
         assertThat(harness.broker(3).fenced()).isFalse();
     }
 
-    /** Somebody else than its machine refuses connections to it. */
+    /** A firewall, not its machine, refuses connections to the node. */
     @Test
     void aNodeThatIsHeardOfAfterItsEndIsFencedAgainOnlyForItsSilence() {
         end(2);

@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
-/** A controller and nodes that copy at once what the controller tells them to. */
+/** A controller, and nodes that copy their new replicas at once. */
 final class ScaledCluster {
 
     static final long REPLACEMENT_MS = 60_000;

@@ -11,11 +11,11 @@ enum Mutant {
     TRUNCATE_TO_HIGH_WATERMARK,
     /** KAFKA-7128: a follower below the epoch's start is let in. */
     EXPAND_BELOW_EPOCH_START,
-    /** A producer that wants all replicas is told when the leader's disk has it. */
+    /** A producer with acks=all is acknowledged when only the leader's disk has the batch. */
     ACKNOWLEDGE_BEFORE_REPLICATION,
     /** KIP-966: a node that lost its tail says that it was shut down cleanly. */
     CRASH_TOLD_AS_CLEAN,
-    /** KAFKA-14704: the high watermark is taken from an answer that tells of a divergence. */
+    /** KAFKA-14704: the high watermark is taken from a response that reports a divergence. */
     HIGH_WATERMARK_BEFORE_DIVERGENCE,
     /** A follower asks for what comes after what is written, not after what is on its disk. */
     CLAIM_UNSYNCED,
@@ -29,7 +29,7 @@ enum Mutant {
     IGNORE_MIN_IN_SYNC,
     /** While a node reads the metadata log again, it deletes its log since an image of long ago says that the replica is elsewhere. */
     DELETE_BY_OLD_IMAGE,
-    /** What is corrupt is deleted as soon as nobody relies on it, in an epoch in which it has fetched. */
+    /** A corrupt log is deleted as soon as no replica relies on it, in an epoch in which it has fetched. */
     COPY_ANEW_IN_THE_SAME_EPOCH,
     /** What is corrupt is deleted at once, though others rely on this replica still. */
     COPY_ANEW_WHILE_TRUSTED,

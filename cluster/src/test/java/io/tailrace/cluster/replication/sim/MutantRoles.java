@@ -21,7 +21,7 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** {@link ReplicaRoles} with a mistake. It makes the mistake by what it is told, or by what it says. */
+/** {@link ReplicaRoles} with a mistake, made by changing its events or its effects. */
 final class MutantRoles implements Machine<RoleEvent, RoleEffect> {
 
     private final ReplicaRoles roles;

@@ -50,7 +50,7 @@ final class SimCluster {
         this(seed, mutant, false);
     }
 
-    /** @param inSessions whether followers tell what changed alone; else every fetch names the partition */
+    /** @param inSessions whether followers send only changed positions; else every fetch names the partition */
     SimCluster(long seed, Mutant mutant, boolean inSessions) {
         this(seed, mutant, inSessions, mutant.needsLateSyncs());
     }
@@ -306,7 +306,7 @@ final class SimCluster {
         return nodes.get(id);
     }
 
-    /** Who is registered and not fenced, for the reader of a trace. */
+    /** The nodes that are registered and not fenced, for the reader of a trace. */
     Map<Integer, BrokerImage> brokers() {
         return controller.image().brokers();
     }

@@ -89,7 +89,7 @@ final class SimLog implements FollowerLog {
         return cuts;
     }
 
-    /** What is left after a crash: {@code keep} records, and the history that they tell. */
+    /** What is left after a crash: {@code keep} records, and their leader epochs. */
     void crash(long end) {
         entries.subList((int) (end - base), entries.size()).clear();
         durable = end;

@@ -45,10 +45,10 @@ final class SimNode extends SimProcess implements LocalLogs {
     /** What the metadata log on this node holds. */
     private final List<ClusterImage> history = new ArrayList<>();
 
-    /** Whose log is on the disk; null if none is. */
+    /** The topic of the log on disk; null if there is none. */
     private TopicIdPartition stored;
 
-    /** Whose log is open; null if none is. */
+    /** The topic of the open log; null if there is none. */
     private TopicIdPartition open;
 
     private ReplicaRoles roles;
@@ -157,7 +157,7 @@ final class SimNode extends SimProcess implements LocalLogs {
         });
     }
 
-    /** Tells the controller of a replica that has failed. */
+    /** Reports a failed replica to the controller. */
     private void report() {
         TopicIdPartition failed =
                 corrupt ? open : roles.unopened().stream().findFirst().orElse(null);
@@ -408,7 +408,7 @@ final class SimNode extends SimProcess implements LocalLogs {
         return sessions;
     }
 
-    /** What a leader was told and does not keep is told again. */
+    /** A position that the leader does not keep is sent again. */
     void tellAgain(int leaderId, boolean isFailure) {
         FetchPosition asked = follower.asked();
         if (asked != null && follower.leaderId() == leaderId) {

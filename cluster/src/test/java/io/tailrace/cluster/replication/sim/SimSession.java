@@ -71,7 +71,7 @@ final class SimSession {
 
     // ---- as a follower
 
-    /** Fetches from the leader, unless a fetch is under way or there is nothing to tell and nothing to hear. */
+    /** Fetches from the leader, unless a fetch is under way or no position is changed or kept. */
     void pump(FollowerReplica follower) {
         int leaderId = follower.leaderId();
         ToLeader to = leaders.computeIfAbsent(leaderId, first -> new ToLeader());

@@ -142,12 +142,12 @@ public final class ClusterFormation {
 
     private void round(boolean candidate, Promise<Identity> identified) {
         long startNanos = System.nanoTime();
-        greetAll(candidate).onSuccess(told -> {
+        greetAll(candidate).onSuccess(responses -> {
             long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
             long tookMs = nowMs - TimeUnit.NANOSECONDS.toMillis(startNanos);
             Verdict verdict;
             synchronized (vote) {
-                verdict = vote.verdict(nodes, told, candidate, tookMs, nowMs);
+                verdict = vote.verdict(nodes, responses, candidate, tookMs, nowMs);
             }
             if (observes && !(verdict instanceof Verdict.Join)) {
                 verdict = new Verdict.Wait("there is no cluster yet, and a node without storage begins none");
@@ -189,7 +189,7 @@ public final class ClusterFormation {
             List<Future<Optional<Response>>> asked = new ArrayList<>();
             for (PeerAddress other : others) {
                 asked.add(peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
-                        .map(this::told)
+                        .map(this::readResponse)
                         .otherwise(Optional.empty()));
             }
             return Future.join(asked).transform(any -> Future.succeededFuture(distinct(asked)));
@@ -202,11 +202,12 @@ public final class ClusterFormation {
         answers.stream()
                 .map(Future::result)
                 .flatMap(Optional::stream)
-                .forEach(told -> byNode.merge(told.nodeId(), told, (one, other) -> one.consents() ? one : other));
+                .forEach(response ->
+                        byNode.merge(response.nodeId(), response, (one, other) -> one.consents() ? one : other));
         return List.copyOf(byNode.values());
     }
 
-    private Optional<Response> told(Buffer bytes) {
+    private Optional<Response> readResponse(Buffer bytes) {
         JsonObject answer = json(bytes);
         int nodeId = Objects.requireNonNullElse(answer.getInteger("nodeId"), -1);
         if (nodeId < 0 || nodeId == self.nodeId()) {
@@ -334,7 +335,7 @@ public final class ClusterFormation {
         try {
             return view == null ? NOTHING : view.get();
         } catch (RuntimeException broken) {
-            LOG.debug("the metadata log does not tell of itself", broken);
+            LOG.debug("the state of the metadata log is unavailable", broken);
             return NOTHING;
         }
     }
@@ -358,7 +359,7 @@ public final class ClusterFormation {
         for (PeerAddress other : all) {
             asked.add(peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
                     .map(bytes -> {
-                        told(bytes);
+                        readResponse(bytes);
                         return Objects.requireNonNullElse(json(bytes).getInteger("leaderId"), -1);
                     }));
         }

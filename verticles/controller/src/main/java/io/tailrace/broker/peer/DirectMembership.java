@@ -132,15 +132,15 @@ public final class DirectMembership implements ClusterManager {
     }
 
     private void seen(Member it) {
-        String told = it.getAttribute(SEAT);
+        String value = it.getAttribute(SEAT);
         String busId = it.getAttribute(BUS_ID);
-        if (told == null || busId == null) {
+        if (value == null || busId == null) {
             return; // of no node of ours
         }
-        int at = told.indexOf('@');
+        int at = value.indexOf('@');
         met(new NodeSeat(
-                Integer.parseInt(told.substring(0, at)),
-                PeerAddress.parse(told.substring(at + 1)),
+                Integer.parseInt(value.substring(0, at)),
+                PeerAddress.parse(value.substring(at + 1)),
                 busId,
                 Boolean.parseBoolean(it.getAttribute(ENCRYPTS))));
     }
@@ -174,10 +174,11 @@ public final class DirectMembership implements ClusterManager {
 
     /** Notifies the bus of new registrations, as it caches the old ones. */
     private void moved(int node, List<RegistrationInfo> registrations) {
-        RegistrationListener told = listener;
-        if (told != null) {
+        RegistrationListener current = listener;
+        if (current != null) {
             Addresses.clustered(node)
-                    .forEach(address -> told.registrationsUpdated(new RegistrationUpdateEvent(address, registrations)));
+                    .forEach(address ->
+                            current.registrationsUpdated(new RegistrationUpdateEvent(address, registrations)));
         }
     }
 
@@ -243,8 +244,8 @@ public final class DirectMembership implements ClusterManager {
     }
 
     @Override
-    public void registrationListener(RegistrationListener told) {
-        listener = told;
+    public void registrationListener(RegistrationListener newListener) {
+        listener = newListener;
     }
 
     @Override

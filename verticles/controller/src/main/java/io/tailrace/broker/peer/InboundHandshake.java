@@ -85,8 +85,8 @@ final class InboundHandshake {
     private void check(Buffer frame) {
         vertx.cancelTimer(handshake);
         byte[] clientNonce = frame.getBytes(0, Math.min(frame.length(), PeerSecret.NONCE_BYTES));
-        byte[] told = frame.getBytes(clientNonce.length, frame.length());
-        if (!PeerSecret.same(secret.proofOfClient(nonce, clientNonce), told)) {
+        byte[] proof = frame.getBytes(clientNonce.length, frame.length());
+        if (!PeerSecret.same(secret.proofOfClient(nonce, clientNonce), proof)) {
             refuse("it does not know the cluster's secret");
             return;
         }

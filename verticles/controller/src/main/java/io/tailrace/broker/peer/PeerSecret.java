@@ -69,8 +69,8 @@ public final class PeerSecret {
     }
 
     /** In time that does not depend on where the two differ. */
-    static boolean same(byte[] expected, byte[] told) {
-        return MessageDigest.isEqual(expected, told);
+    static boolean same(byte[] expected, byte[] received) {
+        return MessageDigest.isEqual(expected, received);
     }
 
     /** A name derived from the secret, for components that accept only a name. */

@@ -111,7 +111,7 @@ public final class QuorumTransport implements PeerTransport {
         try {
             threads.execute(task);
         } catch (RejectedExecutionException stopping) {
-            LOG.debug("nobody looks for a lost leader any more", stopping);
+            LOG.debug("the search for a lost leader has stopped", stopping);
         }
     }
 

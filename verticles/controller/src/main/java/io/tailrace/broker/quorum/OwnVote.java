@@ -94,10 +94,12 @@ final class OwnVote {
             RaftClientReply reply =
                     server.leaderElectionManagementAsync(request).join(); // sets a flag, waits for nothing
             if (!reply.isSuccess()) {
-                throw new IOException("the metadata log does not take whether this node votes", reply.getException());
+                throw new IOException(
+                        "the metadata log refused to pause or resume the candidacy of this node", reply.getException());
             }
         } catch (CompletionException e) {
-            throw new IOException("the metadata log cannot be told whether this node votes", e.getCause());
+            throw new IOException(
+                    "this node could not pause or resume its candidacy in the metadata log", e.getCause());
         }
         LOG.info("node={} {} in the metadata log", server.getId(), standing ? "votes" : "observes");
     }

@@ -142,7 +142,7 @@ class DirectMembershipTest {
         }
     }
 
-    /** The bus connects when somebody speaks to a node for the first time. A worker that does so may have ended before the connection. */
+    /** The bus connects at the first message to a node. The worker that sent it may have ended before the connection is made. */
     @Test
     void connectionsAreNoConcernOfWorkersThatHaveEnded() throws Exception {
         Node one = start(1);
@@ -303,7 +303,7 @@ class DirectMembershipTest {
         }
     }
 
-    /** As on a flat network, where anybody reaches the ports. */
+    /** As on a flat network, where every host reaches the ports. */
     @Test
     void aStrangerIsRefusedWithOneLineAndDisturbsNothing() throws Exception {
         Node one = start(1);
@@ -374,8 +374,7 @@ class DirectMembershipTest {
         nodes.remove(two);
         done(two.vertx().close());
         allKnowAll();
-        // What was written just before the other end closed is lost, as on any bus; the next one is told that nobody is
-        // there.
+        // A message written just before the other end closed is lost, as on any bus. The next one fails at once.
         await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThatThrownBy(() -> done(ask(one, 2, HASTY)))
                 .cause()
                 .isInstanceOfSatisfying(ReplyException.class, failure -> assertThat(failure.failureType())

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Who votes in the metadata log and who only follows it, while nodes come, die and go. */
+/** The voters and observers of the metadata log, while nodes join, die and leave. */
 @Execution(ExecutionMode.CONCURRENT)
 class QuorumMembersTest {
 
@@ -93,7 +93,7 @@ class QuorumMembersTest {
         }
     }
 
-    /** As after a power cut. The first to come finds nobody; then too, silence would be waited for longer than this test does. */
+    /** As after a power cut. The first node finds no other; a wait for silence would take longer than this test. */
     @Test
     void theVoterThatMakesTheMajorityBringsAboutTheFirstElection() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {
@@ -140,7 +140,7 @@ class QuorumMembersTest {
         }
     }
 
-    /** Two voters and an observer; the observer gets a vote, one that had one loses it, and is missed by nobody. */
+    /** Two voters and an observer. The observer gets a vote, a voter loses its own, and the log no longer needs that node. */
     @Test
     void votesAreGivenAndTakenWhileTheLogGoesOn() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir)) {
@@ -224,8 +224,8 @@ class QuorumMembersTest {
     }
 
     /**
-     * The leader that let it in waits for it with everybody else who is to be let in: another one has to lead. One that was heard of within the time of
-     * an election is not missed, so that is shorter here than it takes to stop a node.
+     * The leader that admitted it would wait for it with all other joining nodes, so another node has to lead. A node that responded within the
+     * election timeout is not missed, so that timeout is shorter here than the stop of a node.
      */
     @Test
     void anObserverThatDiedKeepsNobodyElseOut() throws Exception {

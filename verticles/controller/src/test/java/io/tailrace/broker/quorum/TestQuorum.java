@@ -99,7 +99,7 @@ final class TestQuorum implements AutoCloseable {
         return listeners.get(node);
     }
 
-    /** Who leads, as that one knows: others hear of it before it is ready itself. */
+    /** The leader, by its own account: other nodes learn of it before it is ready. */
     int leaderId() throws InterruptedException {
         while (true) {
             for (Map.Entry<Integer, RecordingListener> node : listeners.entrySet()) {
@@ -144,7 +144,7 @@ final class TestQuorum implements AutoCloseable {
         }
     }
 
-    /** At the leader, whoever that is when it is there. */
+    /** At the node that leads when the request arrives. */
     void append(String text) throws Exception {
         append(log(leaderId()), text);
     }
@@ -174,7 +174,7 @@ final class TestQuorum implements AutoCloseable {
         untilDone(leader -> leader.setVote(node, votes));
     }
 
-    /** Only who was heard of lately is given the vote, which the leader tells from its last answer. */
+    /** Only a node that has responded recently gets the vote. */
     void expel(int node, int votersMost) throws Exception {
         untilDone(leader -> leader.expel(node, votersMost));
     }
@@ -216,7 +216,7 @@ final class TestQuorum implements AutoCloseable {
             return inTime(() -> receiver.receive(kind, request));
         }
 
-        /** As over a network, nobody waits for ever: a node that is being closed may not answer. */
+        /** As over a network, the wait has a limit: a closing node may not respond. */
         private static byte[] inTime(Callable<byte[]> call) throws IOException {
             FutureTask<byte[]> answer = new FutureTask<>(call);
             Thread.ofPlatform().daemon().start(answer);

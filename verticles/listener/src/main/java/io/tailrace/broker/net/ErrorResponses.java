@@ -21,11 +21,11 @@ final class ErrorResponses {
      * the error.
      */
     static @Nullable ApiMessage response(AbstractRequest request, Throwable failure) {
-        Throwable told = toKafka(failure);
-        AbstractResponse response = request.getErrorResponse(0, told);
+        Throwable kafkaError = toKafka(failure);
+        AbstractResponse response = request.getErrorResponse(0, kafkaError);
         if (response instanceof DescribeConfigsResponse configs) {
             // kafka-clients puts the usual words for the code here, which do not say what to do.
-            configs.data().results().forEach(result -> result.setErrorMessage(told.getMessage()));
+            configs.data().results().forEach(result -> result.setErrorMessage(kafkaError.getMessage()));
         }
         return response == null ? null : response.data();
     }

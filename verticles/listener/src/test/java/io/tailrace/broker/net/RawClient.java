@@ -62,7 +62,7 @@ public final class RawClient implements AutoCloseable {
         return bytes.array();
     }
 
-    /** A length and that many bytes of somebody's choice. */
+    /** A length and that many arbitrary bytes. */
     public static byte[] frame(byte[] content) {
         return ByteBuffer.allocate(4 + content.length)
                 .putInt(content.length)

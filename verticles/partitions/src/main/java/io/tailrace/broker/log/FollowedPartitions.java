@@ -6,13 +6,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a shard copies from one leader: the partitions that have something to tell it, or will have when a sync or a pause is over, and how many others
- * have told their position and wait for an answer.
+ * The partitions that a shard copies from one leader: those with a position to send, now or after a sync or pause. It also counts the
+ * others, which have sent their position and wait for a response.
  */
 final class FollowedPartitions {
 
     private final Set<HostedPartition> untold = new LinkedHashSet<>();
-    private int told;
+    private int sent;
 
     /**
      * Puts a partition where it belongs now.
@@ -26,14 +26,14 @@ final class FollowedPartitions {
         }
         if (from != null) {
             if (partition.isTold()) {
-                from.told--;
+                from.sent--;
             } else {
                 from.untold.remove(partition);
             }
         }
         if (to != null) {
             if (isTold) {
-                to.told++;
+                to.sent++;
             } else {
                 to.untold.add(partition);
             }
@@ -46,7 +46,7 @@ final class FollowedPartitions {
         return untold;
     }
 
-    int told() {
-        return told;
+    int sent() {
+        return sent;
     }
 }

@@ -73,7 +73,7 @@ final class Followers {
             }
         }
         if (turn.unanswered() != CopySession.Unanswered.KEPT
-                && copies(turn.leaderId()).told() > 0) {
+                && copies(turn.leaderId()).sent() > 0) {
             boolean isFailure = turn.unanswered() == CopySession.Unanswered.FAILED;
             partitions.all().forEach(it -> tellAgain(it, turn.leaderId(), isFailure, nowMs));
         }
@@ -218,14 +218,14 @@ final class Followers {
     }
 
     private FollowerTurn.Reply reply(ShardLog shardLog, FollowedPartitions copies, long latestMs, long nowMs) {
-        int kept = copies.told();
+        int kept = copies.sent();
         List<HostedPartition> untold = List.copyOf(copies.untold());
         List<FollowerTurn.Position> positions = new ArrayList<>(untold.size());
         long retryAtMs = latestMs;
         int place = 0;
         for (HostedPartition partition : untold) {
             if (!partition.log().hasRoomForCopies(nowMs)) {
-                // A position that is told makes the leader wait for this replica.
+                // A position that is sent makes the leader wait for this replica.
                 retryAtMs = Math.min(retryAtMs, nowMs + Housekeeping.CLEAN_UP_MS);
                 continue;
             }
@@ -252,7 +252,7 @@ final class Followers {
         }
     }
 
-    /** The shard stops: nobody is to wait for it. */
+    /** The shard stops, so fetchers must not wait for it. */
     void close() {
         waiting.forEach(turn -> replies.reply(turn.call, new FollowerTurn.Reply(List.of(), Long.MAX_VALUE, 0)));
         waiting.clear();

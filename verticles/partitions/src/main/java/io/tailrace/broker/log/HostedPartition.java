@@ -32,7 +32,7 @@ final class HostedPartition {
     /** The image this partition was last brought in line with; compared by identity. */
     private TopicImage topic;
 
-    /** Bytes appended since the process started, and how many of them readers have been told of. */
+    /** Bytes appended since the process started, and how many of them were announced to readers. */
     private long appendedBytes;
 
     private long visibleBytes;
@@ -98,7 +98,7 @@ final class HostedPartition {
         return told == null || told.getOrDefault(followerId, -1L) < leader.highWatermark();
     }
 
-    /** The follower is told of the high watermark with an answer. */
+    /** The follower gets the high watermark with a response. */
     void told(int followerId) {
         Map<Integer, Long> told = toldHighWatermark;
         if (told == null) {
@@ -205,7 +205,7 @@ final class HostedPartition {
         traffic = before;
     }
 
-    /** Whether its log has left the memory, and nobody waits for anything here. */
+    /** Whether its log has left the memory, and no request waits here. */
     boolean isUnused() {
         return !log.isInMemory()
                 && readers.size() == 0

@@ -188,7 +188,7 @@ final class HostedPartitions {
         return awaitingLog.computeIfAbsent(key, first -> new WaitList());
     }
 
-    /** The log of a partition, with the settings that its topic has now; null if it is not here. Neither opens nor loads one that nobody uses. */
+    /** The log of a partition, with its topic's current settings; null if it is not here. An unused log is neither opened nor loaded. */
     @Nullable
     PartitionLog logOf(PartitionKey key) {
         TopicImage topic = roles.image().topic(key.topicId()).orElse(null);
@@ -246,7 +246,7 @@ final class HostedPartitions {
         });
     }
 
-    /** Has the logs that nobody uses leave the memory. */
+    /** Unloads unused logs from memory. */
     void rest(long nowMs) {
         shardLog.restIdle(nowMs, log -> closeUnused(Housekeeping.key(log), nowMs));
     }

@@ -32,7 +32,7 @@ final class PartitionReader {
 
     /**
      * @param inTouch whether the controller has heard of this node just now; else another may lead what this one leads, and have more
-     * @param followersServe whether consumers read from followers, so that it counts what each follower was told
+     * @param followersServe whether consumers read from followers, so that the high watermark sent to each follower matters
      */
     PartitionReader(ShardLog shardLog, BooleanSupplier inTouch, boolean followersServe) {
         this.shardLog = shardLog;
@@ -86,8 +86,8 @@ final class PartitionReader {
     }
 
     /**
-     * A consumer that is told it is out of range goes to where it is to begin, and may commit that: what a new leader has shown it must be known
-     * here.
+     * After OFFSET_OUT_OF_RANGE a consumer resets its position, and may commit that. So this node must know all that a newer leader has shown
+     * to the consumer.
      */
     private ReadVerdict beyondTheEnd(boolean isReplica) {
         return new ReadVerdict.Refused(

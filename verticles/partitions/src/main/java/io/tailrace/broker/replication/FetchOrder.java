@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which partition comes first in a fetch. An answer has room for some megabytes, and its leader fills it from the front: a few partitions with much to copy
- * would keep all behind them waiting, until these are out of sync. So those that have got records come last, who got them longest ago before the others.
+ * The order of partitions in a fetch. The leader fills a response of some megabytes from the front, so a few partitions with much to copy
+ * would starve the others out of the ISR. Partitions that have received records therefore come last, the most recently served at the end.
  */
 final class FetchOrder {
 

@@ -11,21 +11,21 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A connection of a follower: brings what it says to who answers, and the answers back. One event loop. */
+/** The connection of one follower: passes its fetches to the server, and the responses back. One event loop. */
 final class FollowerLink implements ReplicaLink.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
 
-    /** Who answers, and where. */
+    /** The server of fetches, and its context. */
     record Server(
             Context context,
             Function<ReplicaMessage.Fetch, Future<ReplicaTransport.Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {}
 
-    /** Who keeps the connections. */
+    /** The owner of the connections. */
     interface Keeper {
 
-        /** The first fetch of the connection says whose it is. */
+        /** The first fetch of a connection identifies the follower. */
         void cameFrom(int followerId, FollowerLink link);
 
         void gone(FollowerLink link);
@@ -83,7 +83,7 @@ final class FollowerLink implements ReplicaLink.Owner {
         link.close();
     }
 
-    /** Takes no more; who says something now is hung up on. Any thread. */
+    /** Accepts no more fetches; a further one closes the connection. Any thread. */
     Future<Void> end() {
         return link.run(() -> ended = true);
     }

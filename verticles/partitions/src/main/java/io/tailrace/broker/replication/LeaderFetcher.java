@@ -18,10 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies all that this node has of one leader, in rounds: the shards say what to tell and have what they got before on disk; one fetch tells
- * all of it; the answers go back to the shards. What is told once is not repeated until there is an answer ({@link CopySession}), so an idle pair of nodes
- * exchanges empty messages. One fetch is under way at any time, so a slow disk here slows the leader's answers, and no more
- * than one answer is in memory, which is given back when all shards are done with it.
+ * Copies all partitions that this node follows at one leader, in rounds. The shards return their positions when the last records are on disk.
+ * One fetch carries all positions, and the response goes back to the shards. A position is not repeated until it has a response
+ * ({@link CopySession}), so an idle pair of nodes exchanges empty messages.
+ *
+ * <p>One fetch is under way at a time, so a slow disk here slows the leader's responses. At most one response is in memory, until all shards
+ * are done with it.
  *
  * <p>When there is nothing to ask it sleeps, until a pause that an error brought is over, or {@link #nudge}.
  */
@@ -36,8 +38,8 @@ final class LeaderFetcher {
     private static final int IDLE_WAIT_MS = 2_000;
 
     /**
-     * How long a leader may wait that has been told of everything, and says at once what changes: an idle pair of nodes exchanges two messages in this time. All
-     * these waits end at the same moments ({@link Metronome}).
+     * How long a leader may wait if it knows all positions and responds to each change at once. An idle pair of nodes exchanges two messages in
+     * this time. All these waits end at the same moments ({@link Metronome}).
      */
     private static final int QUIET_WAIT_MS = 10_000;
 
@@ -193,7 +195,7 @@ final class LeaderFetcher {
     }
 
     /**
-     * @param toAsk all that the leader is told
+     * @param toAsk the positions to send
      * @param heldBack answers to positions that are not asked for
      * @param retryAtMs when a partition that is not among the positions wants to be, which the leader's patience must not outlast
      */

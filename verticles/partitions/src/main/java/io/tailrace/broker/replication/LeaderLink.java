@@ -99,7 +99,7 @@ final class LeaderLink {
         unsent.clear();
     }
 
-    /** One connection. What it has to say when another has taken its place, or is about to, concerns nobody. */
+    /** One connection. Its events are ignored once another has replaced it, or is about to. */
     private final class Connection implements ReplicaLink.Owner {
 
         private final ReplicaLink link;

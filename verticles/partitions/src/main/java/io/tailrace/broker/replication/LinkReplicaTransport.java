@@ -21,8 +21,8 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * Replica messages over connections of their own, one from each follower to each node that leads something of it, at the cluster port: who does not
- * know the cluster's secret gets none.
+ * Carries replica messages over connections of their own, one from each follower to each of its leaders, at the cluster port. A connection
+ * needs the cluster's secret.
  *
  * <p>A connection has one fetch under way, so at most one answer waits in memory for a follower that does not read; a follower that dials again has its
  * older connection closed.
@@ -90,7 +90,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
             FollowerLink link = new FollowerLink(socket, server, this);
             open.add(link);
             if (ended) {
-                link.close(); // it came while the others were told
+                link.close(); // it came while the others were closed
             }
         }
 

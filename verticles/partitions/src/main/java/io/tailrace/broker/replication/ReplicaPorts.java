@@ -11,7 +11,7 @@ import org.apache.kafka.common.Uuid;
  * What copying needs from the node around it.
  *
  * @param incarnationId drawn by this process
- * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: who shows up less often is out of sync as soon as something is written
+ * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that fetches less often is out of sync at the next write
  * @param mendingBytesPerSecond how fast logs that were corrupt are copied anew; at least 1
  * @param moveBytesPerSecond how fast replicas are copied that move here; 0 for no limit
  */

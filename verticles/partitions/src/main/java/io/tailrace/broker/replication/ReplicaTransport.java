@@ -12,7 +12,7 @@ import java.util.function.Function;
  */
 public interface ReplicaTransport {
 
-    /** Of a node that is alone: there is nobody to ask, and nobody asks. */
+    /** The transport of a single node, which neither sends nor serves fetches. */
     static ReplicaTransport none() {
         return new ReplicaTransport() {
             @Override
@@ -36,7 +36,7 @@ public interface ReplicaTransport {
     /**
      * An answer whose records lie in memory that is to be given back.
      *
-     * @param release to be run once, by who has it last, from any thread; the records must not be touched afterwards
+     * @param release to be run once, by its last user, from any thread; the records must not be touched afterwards
      */
     record Answer(ReplicaMessage.Fetched fetched, Runnable release) {}
 

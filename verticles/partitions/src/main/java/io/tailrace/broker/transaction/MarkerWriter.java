@@ -67,10 +67,10 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
                             .add(partition));
             return known.isEmpty(); // with a topic all that was written to it is gone
         });
-        List<Future<?>> told = new ArrayList<>();
+        List<Future<?>> writes = new ArrayList<>();
         byLeader.forEach((leader, partitions) ->
-                told.add(leader == nodeId ? tellHere(work, partitions) : tellThere(leader, work, partitions)));
-        Future.join(told).onComplete(any -> {
+                writes.add(leader == nodeId ? tellHere(work, partitions) : tellThere(leader, work, partitions)));
+        Future.join(writes).onComplete(any -> {
             if (work.unaware().isEmpty()) {
                 done.complete(true);
             } else if (!work.wanted().getAsBoolean()) {

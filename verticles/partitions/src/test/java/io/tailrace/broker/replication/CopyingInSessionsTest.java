@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What nodes tell each other of partitions that change and of those that do not. */
+/** What nodes exchange about partitions that change, and about those that do not. */
 class CopyingInSessionsTest {
 
     private static final String TOPIC = "many";

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Bits that turn in segments which nobody reads, on three nodes' log shards with real files. */
+/** Flipped bits in segments that no client reads, on three nodes' log shards with real files. */
 @Execution(ExecutionMode.CONCURRENT)
 class ScrubTest {
 
@@ -131,7 +131,7 @@ class ScrubTest {
                 .isPresent();
     }
 
-    /** What is sound in it can still be had, and nobody else has any of it. */
+    /** Its intact records stay readable, and no other replica has them. */
     @Test
     void theOnlyReplicaIsKeptAsItIs() throws Exception {
         PartitionKey only = topic("only", List.of(1));

@@ -230,7 +230,7 @@ final class TestNode implements AutoCloseable {
         inTouch = is;
     }
 
-    /** What a consumer is told that goes on at an offset. */
+    /** The error that a consumer gets when it continues at an offset. */
     Errors fetched(PartitionKey partition, long offset) {
         Read.Result result = read(partition, offset, false);
         result.records().release();

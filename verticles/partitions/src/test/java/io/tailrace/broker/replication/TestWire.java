@@ -44,7 +44,7 @@ final class TestWire {
         return bytes.sum();
     }
 
-    /** Whether the last answer was to a fetch that told nothing, and told nothing either. */
+    /** Whether the last fetch and its response were both empty. */
     boolean isIdle() {
         return idle;
     }
@@ -132,7 +132,7 @@ final class TestWire {
         };
     }
 
-    /** In memory that is somebody else's as soon as it is given back. */
+    /** In memory that is reused as soon as it is released. */
     private static ReplicaTransport.Answer lent(ReplicaMessage.Fetched fetched) {
         ByteBuffer memory = ByteBuffer.allocateDirect(ReplicaCodec.sizeBytes(fetched));
         ReplicaCodec.encode(fetched, memory);

@@ -44,7 +44,7 @@ class VerificationTest {
         assertThat(start.guard()).isPositive();
     }
 
-    /** Else the append would pass as soon as the shard knows of the topic, and be refused for good: nobody had asked the coordinator. */
+    /** Otherwise the append would pass once the shard knows the topic, and be rejected for good: the coordinator was never asked. */
     @Test
     void refusesWhatItCannotAppendYet() {
         PartitionKey partition = new PartitionKey(Uuid.randomUuid(), "not heard of yet", 0);

@@ -55,7 +55,7 @@ public record DescribeLogDirsApi(Bus bus, MetadataView metadata, int nodeId, Aut
     private DescribeLogDirsResponseData response(List<DescribePartitions.Reply> shards, Wanted wanted) {
         Map<String, DescribeLogDirsResult> directories = new LinkedHashMap<>();
         Map<List<String>, DescribeLogDirsTopic> topics = new HashMap<>();
-        Set<PartitionKey> told = new HashSet<>();
+        Set<PartitionKey> listed = new HashSet<>();
         for (DescribePartitions.Reply shard : shards) {
             for (DescribePartitions.Directory directory : shard.directories()) {
                 directories.computeIfAbsent(directory.path(), path -> new DescribeLogDirsResult()
@@ -66,7 +66,7 @@ public record DescribeLogDirsApi(Bus bus, MetadataView metadata, int nodeId, Aut
             }
             for (DescribePartitions.Partition partition : shard.partitions()) {
                 DescribeLogDirsResult directory = directories.get(partition.directory());
-                told.add(partition.key());
+                listed.add(partition.key());
                 if (directory != null
                         && wanted.has(partition.topic(), partition.key().partition())) {
                     topic(topics, directory, partition.topic())
@@ -82,7 +82,7 @@ public record DescribeLogDirsApi(Bus bus, MetadataView metadata, int nodeId, Aut
         directories.values().stream()
                 .filter(directory -> directory.errorCode() == Errors.NONE.code())
                 .findFirst()
-                .ifPresent(directory -> addUnused(directory, topics, told, wanted));
+                .ifPresent(directory -> addUnused(directory, topics, listed, wanted));
         return new DescribeLogDirsResponseData().setResults(new ArrayList<>(directories.values()));
     }
 
@@ -110,13 +110,13 @@ public record DescribeLogDirsApi(Bus bus, MetadataView metadata, int nodeId, Aut
     private void addUnused(
             DescribeLogDirsResult directory,
             Map<List<String>, DescribeLogDirsTopic> topics,
-            Set<PartitionKey> told,
+            Set<PartitionKey> listed,
             Wanted wanted) {
         for (TopicImage topic : metadata.image().topics().values()) {
             for (int index = 0; index < topic.partitions().size(); index++) {
                 if (wanted.has(topic.name(), index)
                         && topic.partitions().get(index).replicas().contains(nodeId)
-                        && !told.contains(PartitionKey.of(topic, index))) {
+                        && !listed.contains(PartitionKey.of(topic, index))) {
                     topic(topics, directory, topic.name())
                             .partitions()
                             .add(new DescribeLogDirsPartition().setPartitionIndex(index));

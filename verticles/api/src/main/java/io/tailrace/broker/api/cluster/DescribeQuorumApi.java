@@ -56,14 +56,15 @@ public record DescribeQuorumApi(MetadataView metadata, Supplier<Future<QuorumSta
             RequestContext context, DescribeQuorumRequestData request, QuorumState state) {
         DescribeQuorumResponseData response = new DescribeQuorumResponseData();
         for (DescribeQuorumRequestData.TopicData topic : request.topics()) {
-            TopicData told = new TopicData().setTopicName(topic.topicName());
+            TopicData described = new TopicData().setTopicName(topic.topicName());
             for (DescribeQuorumRequestData.PartitionData partition : topic.partitions()) {
                 boolean known =
                         topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0;
-                told.partitions()
+                described
+                        .partitions()
                         .add(known ? partition(state, context.apiVersion()) : unknown(partition.partitionIndex()));
             }
-            response.topics().add(told);
+            response.topics().add(described);
         }
         if (context.apiVersion() >= 2) {
             addNodes(response, state, new Reachable(metadata.image(), context));
@@ -110,12 +111,13 @@ public record DescribeQuorumApi(MetadataView metadata, Supplier<Future<QuorumSta
 
     /** The address by which the client can ask this node: as long as the quorum has no listener of its own, it is asked there too. */
     private static Node node(Reachable.Node node, RequestContext context) {
-        Node told = new Node().setNodeId(node.id());
-        told.listeners()
+        Node described = new Node().setNodeId(node.id());
+        described
+                .listeners()
                 .add(new Listener()
                         .setName(context.listener())
                         .setHost(node.host())
                         .setPort(node.port()));
-        return told;
+        return described;
     }
 }

@@ -117,9 +117,9 @@ public record DescribeConfigsApi(
         DescribeConfigsResponseData response = new DescribeConfigsResponseData();
         SharedDescriptions shared = new SharedDescriptions(node.layers(image));
         SharedEntries<DescribeConfigsResourceResult> entries = new SharedEntries<>(config -> entry(config, request));
-        Set<ConfigResource> told = new HashSet<>();
+        Set<ConfigResource> distinct = new HashSet<>();
         for (DescribeConfigsResource resource : request.resources()) {
-            if (!told.add(identity(resource))) {
+            if (!distinct.add(identity(resource))) {
                 continue;
             }
             DescribeConfigsResult result = new DescribeConfigsResult()

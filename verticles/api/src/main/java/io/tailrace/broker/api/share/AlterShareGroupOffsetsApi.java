@@ -108,7 +108,7 @@ public record AlterShareGroupOffsetsApi(
         }
         return Future.all(moved)
                 .compose(all -> groups.ask(new ShareRequest.Prepared(request.groupId(), done)))
-                .map(told -> told.map(
+                .map(groupReply -> groupReply.map(
                         ShareRequest.Done.class, known -> response, error -> new AlterShareGroupOffsetsResponseData()
                                 .setErrorCode(error.code())
                                 .setErrorMessage(error.message())));

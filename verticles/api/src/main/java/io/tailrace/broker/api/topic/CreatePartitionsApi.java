@@ -93,10 +93,10 @@ public record CreatePartitionsApi(
 
     private static CreatePartitionsResponseData response(List<TopicOutcome> refused, List<TopicOutcome> created) {
         CreatePartitionsResponseData response = new CreatePartitionsResponseData();
-        Set<String> told = new HashSet<>();
+        Set<String> distinct = new HashSet<>();
         for (List<TopicOutcome> topics : List.of(refused, created)) {
             for (TopicOutcome topic : topics) {
-                if (told.add(topic.topic())) {
+                if (distinct.add(topic.topic())) {
                     response.results()
                             .add(new CreatePartitionsTopicResult()
                                     .setName(topic.topic())

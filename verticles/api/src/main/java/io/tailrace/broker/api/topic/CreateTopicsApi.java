@@ -155,10 +155,10 @@ public record CreateTopicsApi(
         CreateTopicsResponseData response = new CreateTopicsResponseData();
         SharedDescriptions shared = new SharedDescriptions(node.layers(metadata.image()));
         SharedEntries<CreatableTopicConfigs> configs = new SharedEntries<>(CreateTopicsApi::entry);
-        Set<String> told = new HashSet<>();
+        Set<String> distinct = new HashSet<>();
         for (List<CreatedTopic> topics : List.of(refused, created)) {
             for (CreatedTopic topic : topics) {
-                if (told.add(topic.name())) {
+                if (distinct.add(topic.name())) {
                     response.topics().add(result(topic, sender, overrides -> configs.of(shared.topic(overrides))));
                 }
             }

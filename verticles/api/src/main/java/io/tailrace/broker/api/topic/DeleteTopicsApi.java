@@ -113,11 +113,11 @@ public record DeleteTopicsApi(
     private static DeleteTopicsResponseData response(
             List<DeletedTopic> refused, List<DeletedTopic> deleted, short version) {
         DeleteTopicsResponseData response = new DeleteTopicsResponseData();
-        Set<TopicRef> told = new LinkedHashSet<>();
+        Set<TopicRef> distinct = new LinkedHashSet<>();
         for (List<DeletedTopic> topics : List.of(refused, deleted)) {
             for (DeletedTopic topic : topics) {
                 // Of a topic that was named twice, one answer.
-                if (told.add(new TopicRef(topic.name(), topic.id()))) {
+                if (distinct.add(new TopicRef(topic.name(), topic.id()))) {
                     response.responses().add(result(topic, version));
                 }
             }

@@ -219,9 +219,9 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
                 }
             }
         } else {
-            Set<Object> told = new HashSet<>();
+            Set<Object> distinct = new HashSet<>();
             for (MetadataRequestTopic topic : request.topics()) {
-                if (told.add(topic.topicId().equals(Uuid.ZERO_UUID) ? topic.name() : topic.topicId())) {
+                if (distinct.add(topic.topicId().equals(Uuid.ZERO_UUID) ? topic.name() : topic.topicId())) {
                     response.topics().add(topic(topic, reachable, sender, operations, creation));
                 }
             }
@@ -258,8 +258,8 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
         Errors name1 = nameError(name);
         Errors error = name1 != Errors.NONE ? name1 : creation.getOrDefault(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
         // Another request created it, and this node's image does not have it yet.
-        Errors told = error == Errors.TOPIC_ALREADY_EXISTS ? Errors.LEADER_NOT_AVAILABLE : error;
-        MetadataResponseTopic missing = failed(name, Uuid.ZERO_UUID, told);
+        Errors reported = error == Errors.TOPIC_ALREADY_EXISTS ? Errors.LEADER_NOT_AVAILABLE : error;
+        MetadataResponseTopic missing = failed(name, Uuid.ZERO_UUID, reported);
         return operations ? missing.setTopicAuthorizedOperations(sender.topicOperations(name)) : missing;
     }
 
