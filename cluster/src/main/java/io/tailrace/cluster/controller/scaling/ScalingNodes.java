@@ -155,6 +155,10 @@ public final class ScalingNodes {
         return gone;
     }
 
+    boolean isGone(int node) {
+        return isLeaving(node) || isLost(node);
+    }
+
     boolean isLeaving(int node) {
         return leaving.contains(node);
     }

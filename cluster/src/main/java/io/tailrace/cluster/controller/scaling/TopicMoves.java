@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plans where the replicas of one topic go while nodes join and leave.
@@ -52,6 +54,9 @@ final class TopicMoves {
     private final Map<Integer, Integer> replicas = new HashMap<>();
 
     private final Map<Integer, Integer> preferred = new HashMap<>();
+
+    /** Planned at the first replica that needs one. */
+    private @Nullable Successors successors;
 
     private boolean waiting;
     private boolean blocked;
@@ -113,7 +118,7 @@ final class TopicMoves {
             if (isSettled(partition)) {
                 List<Integer> target = targets.get(partition.index());
                 for (int node : partition.replicas()) {
-                    if (isGone(node)) {
+                    if (nodes.isGone(node)) {
                         replace(node, partition, target);
                     }
                 }
@@ -150,29 +155,58 @@ final class TopicMoves {
                                 && nodes.takers().contains(node))
                         .findFirst();
                 if (better.isPresent() && isSettled(partition)) {
-                    int place = target.indexOf(better.getAsInt());
-                    target.set(0, better.getAsInt());
-                    target.set(place, first);
-                    prefer(first, better.getAsInt());
+                    passLead(partition.index(), first, better.getAsInt());
                     changed = true;
                 }
             }
         }
+        if (!waiting && !isMoving() && areLeadersUneven()) {
+            levelLeaders();
+        }
+    }
+
+    private boolean areLeadersUneven() {
+        IntSummaryStatistics counts = replicas.keySet().stream()
+                .filter(node -> replicas(node) > 0)
+                .mapToInt(this::preferred)
+                .summaryStatistics();
+        return counts.getMax() - counts.getMin() >= 2;
+    }
+
+    /** Finds the changes that need a node in between. */
+    private void levelLeaders() {
+        Levelling<Integer> levelling = new Levelling<>(
+                this::preferred,
+                partition -> targets.get(partition).stream()
+                        .filter(nodes.takers()::contains)
+                        .toList(),
+                this::passLead);
+        for (PartitionImage partition : topic.partitions()) {
+            if (isSettled(partition)) {
+                levelling.add(partition.index(), targets.get(partition.index()).getFirst());
+            }
+        }
+        levelling.level();
+    }
+
+    private void passLead(int partition, int from, int to) {
+        List<Integer> target = targets.get(partition);
+        Collections.swap(target, 0, target.indexOf(to));
+        prefer(from, to);
     }
 
     private static boolean isSettled(PartitionImage partition) {
         return partition.leader() != PartitionImage.NO_LEADER && !ReassignmentChanges.isOngoing(partition);
     }
 
-    private boolean isGone(int node) {
-        return nodes.isLeaving(node) || nodes.isLost(node);
-    }
-
     private void replace(int node, PartitionImage partition, List<Integer> target) {
         int place = target.indexOf(node);
         List<Integer> others = new ArrayList<>(target);
         others.remove(place);
-        OptionalInt taker = taker(others, partition.index());
+        Successors plan = successors();
+        Comparator<Integer> chosenFirst = Comparator.comparing(it -> !plan.isChosen(partition.index(), node, it));
+        OptionalInt taker =
+                nodes.taker(others, nodes.bytes(topic, partition.index()), chosenFirst.thenComparing(byLoad()));
         if (taker.isPresent()) {
             if (nodes.hasRoom(taker.getAsInt())) {
                 move(partition.index(), place, taker.getAsInt());
@@ -187,6 +221,13 @@ final class TopicMoves {
             remove(target, node);
             shrunk = true;
         }
+    }
+
+    private Successors successors() {
+        if (successors == null) {
+            successors = new Successors(topic, nodes, targets, replicas);
+        }
+        return successors;
     }
 
     /** Adds all that are missing at once, as far as there are nodes: the partition is copied in one go. */
@@ -258,25 +299,35 @@ final class TopicMoves {
         return false;
     }
 
-    /** A partition that can move from one node to another; one that prefers the giver as leader if the taker has too few of these. */
+    /**
+     * A partition that can move from one node to another; one that prefers the giver as leader if the taker has too few of these.
+     *
+     * <p>Of equal ones, it takes the one whose other nodes share the fewest partitions with the taker. Nodes that join together would otherwise
+     * get the same partitions, and could not take over from each other when one of them leaves.
+     */
     private Optional<PartitionImage> movable(int giver, int taker) {
         boolean leads = preferred(giver) - preferred(taker) >= 2;
-        Optional<PartitionImage> any = Optional.empty();
+        Map<Integer, Integer> shared = new HashMap<>();
+        List<PartitionImage> movable = new ArrayList<>();
         for (PartitionImage partition : topic.partitions()) {
             List<Integer> target = targets.get(partition.index());
-            if (target.contains(giver)
-                    && !target.contains(taker)
+            if (target.contains(taker)) {
+                target.forEach(node -> shared.merge(node, 1, Integer::sum));
+            } else if (target.contains(giver)
                     && isSettled(partition)
                     && target.equals(partition.replicas())
                     && nodes.fits(taker, nodes.bytes(topic, partition.index()))
                     && keepsRacks(target, giver, taker)) {
-                if (leads == (target.getFirst() == giver)) {
-                    return Optional.of(partition);
-                }
-                any = Optional.of(partition);
+                movable.add(partition);
             }
         }
-        return any;
+        shared.remove(giver);
+        return movable.stream()
+                .min(Comparator.comparing(
+                                (PartitionImage it) -> leads != (it.replicas().getFirst() == giver))
+                        .thenComparingInt(it -> it.replicas().stream()
+                                .mapToInt(node -> shared.getOrDefault(node, 0))
+                                .sum()));
     }
 
     private boolean keepsRacks(List<Integer> target, int giver, int taker) {

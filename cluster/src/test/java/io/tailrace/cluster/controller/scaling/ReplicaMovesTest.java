@@ -2,6 +2,7 @@
 package io.tailrace.cluster.controller.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
 import io.tailrace.cluster.controller.ControllerHarness;
@@ -11,12 +12,15 @@ import io.tailrace.cluster.metadata.ControllerRequest.AlterReassignments;
 import io.tailrace.cluster.metadata.ControllerRequest.FenceBroker;
 import io.tailrace.cluster.metadata.ControllerRequest.NewTopic;
 import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -48,6 +52,24 @@ class ReplicaMovesTest {
         cluster.assertEven(1, 2, 3);
         assertThat(cluster.copies).hasSizeBetween(90, 90 + 8);
         assertThat(cluster.replicas()).isEqualTo(60 * 3 + 7 * 2);
+    }
+
+    /** The last replicas must not find the emptiest node among the replicas of their own partition. */
+    @Test
+    void theNodesThatStayAreEvenWhicheverNodesLeave() {
+        for (int seed = 0; seed < 2 * HISTORIES; seed++) {
+            Random random = new Random(seed);
+            ScaledCluster grown = new ScaledCluster();
+            int[] all = IntStream.rangeClosed(1, 5 + random.nextInt(4)).toArray();
+            int[] staying = Arrays.copyOf(all, all.length - 1 - random.nextInt(2));
+            grown.join(2, 3);
+            grown.harness.created("a", 10 + random.nextInt(90), 3);
+            grown.join(Arrays.copyOfRange(all, 3, all.length));
+            grown.settle();
+            grown.leave(Arrays.copyOfRange(all, staying.length, all.length));
+            grown.settle();
+            assertThatCode(() -> grown.assertEven(staying)).as("seed " + seed).doesNotThrowAnyException();
+        }
     }
 
     @Test
