@@ -253,6 +253,9 @@ class ScalingIT {
                 node == 1 ? "1" : "",
                 "leader.imbalance.check.interval.seconds",
                 "5",
+                // The grace period must cover the copying, as an operator would set it.
+                "controlled.shutdown.wait.ms",
+                MEGABYTES > 0 ? Long.toString(patience().toMillis()) : "",
                 "node.replacement.ms",
                 Integer.toString(REPLACEMENT_MS)));
         settings.addAll(List.of(more));
@@ -313,7 +316,9 @@ class ScalingIT {
             HttpResponse<Stream<String>> response = HttpClient.newHttpClient()
                     .send(HttpRequest.newBuilder(stream).build(), HttpResponse.BodyHandlers.ofLines());
             assertThat(response.statusCode()).isEqualTo(200);
-            Thread.ofVirtual().start(() -> response.body().forEach(line -> streamed.incrementAndGet()));
+            // The stream fails when the node is killed at the end; awaitStream notices an earlier failure.
+            var unused = CompletableFuture.runAsync(
+                    () -> response.body().forEach(line -> streamed.incrementAndGet()), Thread::startVirtualThread);
         });
         awaitStream();
         URI console = stream.resolve("/v1/admin/cluster");
