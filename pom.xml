@@ -28,6 +28,7 @@
     <module>verticles/controller</module>
     <module>verticles/partitions</module>
     <module>verticles/api</module>
+    <module>verticles/multi-node-tests</module>
     <module>websocket-gateway</module>
     <module>client</module>
     <module>client-smallrye</module>
@@ -110,7 +111,7 @@
     <test.groups/>
     <test.groups.excluded>browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
     <!-- At most so many classes of integration tests run at a time. More than three run only while cores are idle: WhileCoresIdle. -->
-    <test.classes.at.a.time>5</test.classes.at.a.time>
+    <test.classes.at.a.time>8</test.classes.at.a.time>
   </properties>
 
   <dependencyManagement>

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -124,9 +125,8 @@ final class ChaosRun {
                 tally = nemesis.tally();
             }
             if (anomalies.isEmpty()) {
-                for (int node = 1; node <= NODES; node++) {
-                    cluster.stop(node);
-                }
+                // One by one, each node would wait for a replacement.
+                cluster.stopTogether(IntStream.rangeClosed(1, NODES).toArray()).get(90, TimeUnit.SECONDS);
                 for (TopicPartition partition : partitions) {
                     anomalies.addAll(LogComparison.compare(
                             partition, site.places().stream().map(Place::data).toList()));

@@ -18,8 +18,10 @@ import java.util.stream.IntStream;
  */
 public final class FreePorts {
 
-    private static final int FIRST = 20_000;
-    private static final int RANGE = 12_000;
+    /** Modules that run at the same time have ranges of their own. */
+    private static final int FIRST = Integer.getInteger("tailrace.test.first.port", 20_000);
+
+    private static final int RANGE = 10_000;
     private static final Random RANDOM = new Random(System.nanoTime());
     private static final Set<Integer> GIVEN = new HashSet<>();
 

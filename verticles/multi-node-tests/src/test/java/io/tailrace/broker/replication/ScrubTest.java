@@ -218,7 +218,7 @@ class ScrubTest {
 
     private static void eventually(BooleanSupplier condition) {
         Awaitility.await()
-                .dontCatchUncaughtExceptions() // of another test, whose nodes stop while others still ask them
+                .dontCatchUncaughtExceptions() // other tests stop their nodes while requests to them are open
                 .atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(20))
                 .until(condition::getAsBoolean);
