@@ -58,53 +58,51 @@ public final class GatewayVerticle extends VerticleBase {
         WorkerExecutor pool = vertx.createSharedWorkerExecutor(
                 WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors()));
         workers = pool;
-        return pool.executeBlocking(Assets::load).compose(assets -> {
-            Later later = later();
-            LogReads reads = new LogReads(ports.logs(), ports.metadata(), pool, later);
-            EventLoopServices loop = new EventLoopServices(
-                    vertx,
-                    reads,
-                    new LogSearch(ports.logs(), pool),
-                    new Tails(ports.tails(), ports.logs(), pool, later),
-                    new Publisher(ports.logs()),
-                    new Growth(context, ports.metadata()),
-                    ports.apis(),
-                    ports.telling().metrics());
-            AdminRoutes admin = new AdminRoutes(new AdminRoutes.Ports(
-                    config.nodeId(),
-                    ports.apis(),
-                    ports.metadata(),
-                    ports.logs(),
-                    ports.telling().traffic(),
-                    ports.telling().lags(),
-                    ports.telling().nodes(),
-                    ports.node(),
-                    pool));
-            vertx.setPeriodic(SAMPLE_MS, turn -> admin.sampler().tick());
-            Listener.Rules rules = new Listener.Rules(
-                    config.nodeId(),
-                    config.allowedOrigins(),
-                    config.handshakes(),
-                    config.compresses(),
-                    config.developmentTopic(),
-                    config.tls(),
-                    ports.access());
-            Listener.Served served = new Listener.Served(
-                    loop,
-                    assets,
-                    admin,
-                    ports.registry(),
-                    ports.telling().scrape(),
-                    ports.telling().troubles(),
-                    ports.sessions(),
-                    ports.kafka().open(vertx, context),
-                    ports.newcomers());
-            Listener made = new Listener(vertx, config.host(), rules, ports.metadata(), served);
-            listener = made;
-            return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
-                    .onSuccess(onListening::accept)
-                    .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
-        });
+        Later later = later();
+        LogReads reads = new LogReads(ports.logs(), ports.metadata(), pool, later);
+        EventLoopServices loop = new EventLoopServices(
+                vertx,
+                reads,
+                new LogSearch(ports.logs(), pool),
+                new Tails(ports.tails(), ports.logs(), pool, later),
+                new Publisher(ports.logs()),
+                new Growth(context, ports.metadata()),
+                ports.apis(),
+                ports.telling().metrics());
+        AdminRoutes admin = new AdminRoutes(new AdminRoutes.Ports(
+                config.nodeId(),
+                ports.apis(),
+                ports.metadata(),
+                ports.logs(),
+                ports.telling().traffic(),
+                ports.telling().lags(),
+                ports.telling().nodes(),
+                ports.node(),
+                pool));
+        vertx.setPeriodic(SAMPLE_MS, turn -> admin.sampler().tick());
+        Listener.Rules rules = new Listener.Rules(
+                config.nodeId(),
+                config.allowedOrigins(),
+                config.handshakes(),
+                config.compresses(),
+                config.developmentTopic(),
+                config.tls(),
+                ports.access());
+        Listener.Served served = new Listener.Served(
+                loop,
+                new Assets(),
+                admin,
+                ports.registry(),
+                ports.telling().scrape(),
+                ports.telling().troubles(),
+                ports.sessions(),
+                ports.kafka().open(vertx, context),
+                ports.newcomers());
+        Listener made = new Listener(vertx, config.host(), rules, ports.metadata(), served);
+        listener = made;
+        return made.listen(config.port() == 0 ? FREE_PORT : config.port(), config.host())
+                .onSuccess(onListening::accept)
+                .compose(bound -> made.listenForRegistry(config.registryPort(), config.host()));
     }
 
     /** Uses this certificate for new connections; does nothing without TLS. Any thread may call it. */

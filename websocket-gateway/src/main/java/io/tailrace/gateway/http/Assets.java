@@ -16,14 +16,14 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the files of src/main/web from memory: the console and the browser client. They are compressed once, at the start.
+ * Serves the files of src/main/web from memory: the console and the browser client. The first request reads and compresses them, once
+ * for the whole process, so a start does not pay for them.
  *
  * <p>The page loads its scripts and styles from {@code /console/VERSION/}, where the version is a hash of all files. Browsers cache those
  * permanently and revalidate only the page, so a new broker never gets an old console. Files at their plain addresses are revalidated each
@@ -108,21 +108,33 @@ public final class Assets {
 
     private record Asset(Buffer body, Buffer compressed, String type, String tag) {}
 
-    private final Map<String, Asset> byPath;
-    private final String version;
+    private record Contents(Map<String, Asset> byPath, String version) {}
 
-    private Assets(Map<String, Asset> byPath, String version) {
-        this.byPath = byPath;
-        this.version = version;
+    private static final List<String> DESCRIPTIONS = List.of("openapi.json", "asyncapi.json");
+
+    private static volatile @Nullable Contents loaded;
+
+    /** Loads the files now, not at the first request; blocks. */
+    public static Assets load() throws IOException {
+        contents();
+        return new Assets();
     }
 
-    /** Loads the files; blocks. */
-    public static Assets load() throws IOException {
+    private static synchronized Contents contents() throws IOException {
+        Contents contents = loaded;
+        if (contents == null) {
+            contents = readAll();
+            loaded = contents;
+        }
+        return contents;
+    }
+
+    private static Contents readAll() throws IOException {
         Map<String, Asset> assets = new TreeMap<>();
         for (String name : CLIENT) {
             assets.put("/" + name, asset(name));
         }
-        for (String name : List.of("openapi.json", "asyncapi.json")) {
+        for (String name : DESCRIPTIONS) {
             assets.put("/" + name, asset(name));
         }
         for (String name : CONSOLE) {
@@ -133,12 +145,12 @@ public final class Assets {
         String version = HexFormat.of().formatHex(all.digest(), 0, 8);
         String page = new String(read("index.html"), UTF_8).replace("\"console/", "\"console/" + version + "/console/");
         assets.put("/", asset("index.html", page.getBytes(UTF_8)));
-        return new Assets(Map.copyOf(assets), version);
+        return new Contents(Map.copyOf(assets), version);
     }
 
     /** Returns the paths at which the files are served. */
-    Set<String> paths() {
-        return byPath.keySet();
+    Set<String> paths() throws IOException {
+        return contents().byPath.keySet();
     }
 
     private static Asset asset(String name) throws IOException {
@@ -191,36 +203,42 @@ public final class Assets {
         for (String name : CLIENT) {
             Answers.get(router, "/" + name).handler(ctx -> {
                 ctx.response().putHeader("access-control-allow-origin", "*");
-                send(ctx, asset(byPath, "/" + name), ASK_AGAIN);
+                serve(ctx, "/" + name);
             });
         }
     }
 
     /** Serves all other files. */
     void mount(Router router) {
-        mountVersions(router);
-        byPath.forEach((path, asset) -> {
-            if (!CLIENT.contains(path.substring(1))) {
-                Answers.get(router, path).handler(ctx -> send(ctx, asset, ASK_AGAIN));
-            }
-        });
-    }
-
-    /** Serves versioned paths. If another node sent a page with another version, the browser gets this node's files and must revalidate them. */
-    private void mountVersions(Router router) {
+        Answers.get(router, "/console/:file").handler(ctx -> serve(ctx, "/console/" + ctx.pathParam("file")));
         Answers.get(router, "/console/:version/*").handler(ctx -> {
             String path = ctx.normalizedPath().replaceFirst("^/console/[^/]+", "");
-            Asset asset = byPath.get(path);
-            if (asset == null || path.equals("/")) {
+            if (path.equals("/")) {
                 ctx.next();
             } else {
-                send(ctx, asset, version.equals(ctx.pathParam("version")) ? FOR_GOOD : ASK_AGAIN);
+                serve(ctx, path);
             }
         });
+        Answers.get(router, "/").handler(ctx -> serve(ctx, "/"));
+        DESCRIPTIONS.forEach(name -> Answers.get(router, "/" + name).handler(ctx -> serve(ctx, "/" + name)));
     }
 
-    private static Asset asset(Map<String, Asset> assets, String path) {
-        return Objects.requireNonNull(assets.get(path), path);
+    /** If another node sent a page with another version, the browser gets this node's files and must revalidate them. */
+    private static void serve(RoutingContext ctx, String path) {
+        Contents contents = loaded;
+        if (contents == null) {
+            ctx.vertx()
+                    .executeBlocking(Assets::contents, false)
+                    .onSuccess(done -> serve(ctx, path))
+                    .onFailure(ctx::fail);
+            return;
+        }
+        Asset asset = contents.byPath.get(path);
+        if (asset == null) {
+            ctx.next();
+        } else {
+            send(ctx, asset, contents.version.equals(ctx.pathParam("version")) ? FOR_GOOD : ASK_AGAIN);
+        }
     }
 
     private static void send(RoutingContext ctx, Asset asset, String keeping) {
