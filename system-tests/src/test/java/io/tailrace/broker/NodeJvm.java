@@ -28,6 +28,13 @@ public final class NodeJvm {
     private static final List<String> ACCESS =
             List.of("--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
 
+    /** As in {@code bin/jvm}. The archive keeps its address, so that all nodes share its pages. */
+    private static final List<String> QUICK_START = List.of(
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:ArchiveRelocationMode=0",
+            "-Djdk.reflect.useNativeAccessorOnly=true",
+            "-Dio.netty.tryReflectionSetAccessible=true");
+
     private static final long PATIENCE_S = 180;
 
     /** The JVM's flags for the archive, once it is known whether there is one; guarded by the class. */
@@ -87,9 +94,12 @@ public final class NodeJvm {
                 return List.of();
             }
             // As the launcher: a node would otherwise compile the hot methods of the training run at its start.
-            return isAot
-                    ? List.of("-XX:AOTCache=" + file, "-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining")
-                    : List.of("-XX:SharedArchiveFile=" + file);
+            List<String> flags = new ArrayList<>(QUICK_START);
+            flags.addAll(
+                    isAot
+                            ? List.of("-XX:AOTCache=" + file, "-XX:-AOTReplayTraining")
+                            : List.of("-XX:SharedArchiveFile=" + file));
+            return flags;
         } catch (IOException e) {
             throw new AssertionError(e);
         } catch (InterruptedException e) {
@@ -102,6 +112,7 @@ public final class NodeJvm {
         List<String> command = new ArrayList<>(List.of(java()));
         command.addAll(SMALL);
         command.addAll(ACCESS);
+        command.addAll(QUICK_START);
         command.addAll(List.of(flag, "-cp", jar.toString(), MAIN, "warm-up"));
         Path log = jar.resolveSibling("tests-archive.log");
         Process recording = new ProcessBuilder(command)

@@ -163,6 +163,7 @@ class ShareMeasuresIT {
         private final String topic;
         private final int expected;
         private final BitSet offsets = new BitSet();
+        private int count;
         private int deliveries;
         private long firstNs;
         private long lastNs = System.nanoTime();
@@ -188,17 +189,22 @@ class ShareMeasuresIT {
         }
 
         private synchronized void note(ConsumerRecords<String, String> found) {
-            int before = count();
-            found.forEach(record -> offsets.set((int) record.offset()));
+            int before = count;
+            for (ConsumerRecord<String, String> record : found) {
+                if (!offsets.get((int) record.offset())) {
+                    offsets.set((int) record.offset());
+                    count++;
+                }
+            }
             deliveries += found.count();
-            if (count() > before) {
+            if (count > before) {
                 lastNs = System.nanoTime();
                 firstNs = firstNs == 0 ? lastNs : firstNs;
             }
         }
 
         synchronized int count() {
-            return offsets.cardinality();
+            return count;
         }
 
         synchronized double rate() {

@@ -32,7 +32,13 @@ public final class LongestFirst implements ClassOrderer {
             "KilledMembersIT",
             "GatewayClusterIT",
             "FailoverIT",
-            "EveryNodeIT");
+            "EveryNodeIT",
+            "BackupClusterIT",
+            "ConsoleClusterIT",
+            "ConsoleIT",
+            "ConsoleSchemasIT",
+            "ConsoleLoginPageIT",
+            "WebExamplesIT");
 
     @Override
     public void orderClasses(ClassOrdererContext context) {
