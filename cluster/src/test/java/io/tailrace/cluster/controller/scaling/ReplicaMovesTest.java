@@ -57,7 +57,7 @@ class ReplicaMovesTest {
     /** The last replicas must not find the emptiest node among the replicas of their own partition. */
     @Test
     void theNodesThatStayAreEvenWhicheverNodesLeave() {
-        for (int seed = 0; seed < 2 * HISTORIES; seed++) {
+        for (int seed = 0; seed < 60; seed++) {
             Random random = new Random(seed);
             ScaledCluster grown = new ScaledCluster();
             int[] all = IntStream.rangeClosed(1, 5 + random.nextInt(4)).toArray();
