@@ -87,7 +87,10 @@
     <!-- false in the profile "library" of the Java clients, which bin/release deploys -->
     <maven.deploy.skip>true</maven.deploy.skip>
 
-    <!-- bin/tailrace builds without Kafka's tools: they are fetched when somebody wants one. -->
+    <!-- The client's jar that the broker uses; see the profile "library" -->
+    <client.classifier/>
+
+    <!-- bin/tailrace builds without Kafka's tools, and fetches them at their first use. -->
     <kafka.tools.skip>false</kafka.tools.skip>
 
     <!-- Tests and checks -->
@@ -288,6 +291,13 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- Jars for other projects. The client's then has Kafka's messages under other names, but the broker passes it the originals. -->
+      <id>library</id>
+      <properties>
+        <client.classifier>plain</client.classifier>
+      </properties>
     </profile>
     <profile>
       <!-- Needs Chromium and chromedriver: docs/testing.md -->

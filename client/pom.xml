@@ -52,6 +52,22 @@
             <artifactId>maven-javadoc-plugin</artifactId>
           </plugin>
           <plugin>
+            <!-- As it was compiled, for the broker -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>plain</id>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>plain</classifier>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <!-- The inner classes of kafka-clients move and change with its versions. The jar has those that the client needs, under names of
                  their own; public ones, such as serializers, come from whatever kafka-clients an application has. -->
             <groupId>org.apache.maven.plugins</groupId>

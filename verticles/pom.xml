@@ -26,7 +26,7 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-partitions</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-api</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-websocket-gateway</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version><classifier>${client.classifier}</classifier></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
