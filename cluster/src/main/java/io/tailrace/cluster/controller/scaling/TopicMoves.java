@@ -44,6 +44,9 @@ final class TopicMoves {
         }
     }
 
+    /** A joining node chooses among so many partitions, so that a large topic is not searched whole for each move. */
+    private static final int CANDIDATES = 50;
+
     private final TopicImage topic;
     private final ScalingNodes nodes;
 
@@ -309,6 +312,7 @@ final class TopicMoves {
         boolean leads = preferred(giver) - preferred(taker) >= 2;
         Map<Integer, Integer> shared = new HashMap<>();
         List<PartitionImage> movable = new ArrayList<>();
+        int suitable = 0;
         for (PartitionImage partition : topic.partitions()) {
             List<Integer> target = targets.get(partition.index());
             if (target.contains(taker)) {
@@ -319,6 +323,9 @@ final class TopicMoves {
                     && nodes.fits(taker, nodes.bytes(topic, partition.index()))
                     && keepsRacks(target, giver, taker)) {
                 movable.add(partition);
+                if (leads == (target.getFirst() == giver) && ++suitable == CANDIDATES) {
+                    break;
+                }
             }
         }
         shared.remove(giver);
