@@ -14,7 +14,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <tailrace.version>0.1.0-SNAPSHOT</tailrace.version>
+    <tailrace.version>0.2.0</tailrace.version>
   </properties>
 
   <dependencies>
