@@ -14,7 +14,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <tailrace.version>0.2.0</tailrace.version>
+    <tailrace.version>0.3.0-SNAPSHOT</tailrace.version>
   </properties>
 
   <dependencies>
