@@ -39,10 +39,12 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Programs that were written for Reactor Kafka. */
+@Isolated("it counts the open files of the whole process")
 class ReactiveReactorIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
