@@ -113,8 +113,8 @@
     <!-- tags of integration tests: which to run, all if empty, and which not -->
     <test.groups/>
     <test.groups.excluded>browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
-    <!-- At most so many classes of integration tests run at a time. More than two run only while cores are idle: WhileCoresIdle. -->
-    <test.classes.at.a.time>8</test.classes.at.a.time>
+    <!-- At most so many classes of integration tests run at a time. More than three run only while cores are idle: WhileCoresIdle. -->
+    <test.classes.at.a.time>5</test.classes.at.a.time>
   </properties>
 
   <dependencyManagement>

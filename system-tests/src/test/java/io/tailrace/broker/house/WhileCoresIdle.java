@@ -19,10 +19,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class WhileCoresIdle implements ExecutionCondition {
 
     /** So many classes run however busy the machine is. */
-    private static final int ALWAYS = 2;
+    private static final int ALWAYS = 3;
 
     /** The share of all cores above which no further class starts. */
-    private static final double BUSY = 0.9;
+    private static final double BUSY = 0.8;
 
     /** Long enough for the class that started last to show its load. */
     private static final long WINDOW_MS = 1_000;
