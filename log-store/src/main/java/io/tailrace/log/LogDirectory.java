@@ -26,6 +26,7 @@ final class LogDirectory {
     private long askAgainMs = Long.MIN_VALUE;
     private int partitions;
     private boolean syncsTogether;
+    private boolean lastSyncedTogether;
     private final Journal<PartitionLog> journal;
     private final OldJournals oldJournals;
 
@@ -50,9 +51,10 @@ final class LogDirectory {
         return journal;
     }
 
-    /** Notes whether the last sync of several files took one call. */
+    /** Notes whether the last sync of several files took one call. A single exception is only a measurement, and changes nothing. */
     void syncsTogether(boolean together) {
-        syncsTogether = together;
+        syncsTogether = together || lastSyncedTogether;
+        lastSyncedTogether = together;
     }
 
     /** Returns whether a partition's batches of this turn go through the journal. */

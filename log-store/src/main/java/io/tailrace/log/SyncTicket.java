@@ -65,6 +65,11 @@ public final class SyncTicket {
         default boolean syncTogether(Path directory, List<DiskFile> files) {
             return false;
         }
+
+        /** Like {@link #run}, for the syncs of files that {@link #syncTogether} has declined. */
+        default void syncSingly(List<Runnable> pieces) {
+            run(pieces);
+        }
     }
 
     /** How many pieces a ticket is cut into. Four got nearly all of what there was to gain on the disks that were measured. */
@@ -263,7 +268,7 @@ public final class SyncTicket {
                         file -> singly.add(new Step(directory, () -> file.file().sync())));
             }
         });
-        run(singly, spread);
+        run(singly, together.containsValue(false) ? spread::syncSingly : spread);
     }
 
     private long journaledLogs() {

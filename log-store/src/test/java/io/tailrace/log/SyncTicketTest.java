@@ -102,6 +102,27 @@ class SyncTicketTest {
     }
 
     @Test
+    void declinedFilesAreSyncedSinglySoThatTheCallerCanTimeThem() {
+        List<Integer> timed = new ArrayList<>();
+        SyncTicket ticket = writeToAll();
+
+        ticket.sync(new SyncTicket.Spread() {
+            @Override
+            public void run(List<Runnable> pieces) {
+                pieces.forEach(Runnable::run);
+            }
+
+            @Override
+            public void syncSingly(List<Runnable> pieces) {
+                timed.add(pieces.size());
+                run(pieces);
+            }
+        });
+
+        assertThat(timed).containsExactly(SyncTicket.PIECES);
+    }
+
+    @Test
     void oneFileIsToldFromMore() {
         SyncTicket first = writeToAll();
         assertThat(first.isOneFile()).as("many, and directories").isFalse();

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Syncs several files with one {@code syncfs}, which commits the file system once instead of once for each file.
  *
- * <p>The call also writes every other unsynced file of that file system. So this class declines while much data is unsynced, and for a while after slow
- * calls. The caller then syncs each file. {@code docs/decisions/0042} explains each rule. Safe from any thread.
+ * <p>The call also writes every other unsynced file of that file system. So this class declines while much data is unsynced, and for a while after calls
+ * that were much slower than syncing each file. The caller then syncs each file. {@code docs/decisions/0042} explains each rule. Safe from any thread.
  */
 final class FileSystemSync {
 
@@ -52,6 +52,12 @@ final class FileSystemSync {
     static final long SLOW_NANOS = 25_000_000;
     static final long PAUSE_NANOS = 10_000_000_000L;
 
+    /** Every this many syncs, the caller syncs each file, so that the comparison describes the current load. */
+    static final int COMPARE_EVERY = 64;
+
+    /** A busy disk slows both ways alike. Other programs' files make only {@code syncfs} this many times slower. */
+    private static final int SLOWER_TIMES = 4;
+
     /** A sync of many files may take this much longer for each. */
     private static final long FILE_NANOS = 100_000;
 
@@ -64,8 +70,9 @@ final class FileSystemSync {
     private final LongSupplier clock;
     private final Map<Path, Boolean> suitableDirectories = new HashMap<>();
     private final Map<FileChannel, Boolean> suitableFiles = new WeakHashMap<>();
-    private int syncs;
+    private long syncs;
     private long usualNanos;
+    private long usualSinglyNanos;
     private long pausedUntilNanos;
 
     /** @param clock returns nanoseconds */
@@ -100,11 +107,8 @@ final class FileSystemSync {
     }
 
     private synchronized boolean isDue() {
-        if (syncs < FIRST_SYNCS) {
-            syncs++;
-            return false;
-        }
-        return clock.getAsLong() - pausedUntilNanos >= 0;
+        syncs++;
+        return syncs > FIRST_SYNCS && syncs % COMPARE_EVERY != 0 && clock.getAsLong() - pausedUntilNanos >= 0;
     }
 
     private synchronized boolean isSuitable(Kernel kernel, Path directory, List<FileChannel> files) {
@@ -128,9 +132,23 @@ final class FileSystemSync {
         }
     }
 
+    /** Records how long the caller took to sync each file, after {@link #sync} returned false. */
+    synchronized void measuredSingly(long nanos) {
+        usualSinglyNanos = average(usualSinglyNanos, nanos);
+    }
+
+    /** Limits each sample, so that one stall of the disk does not decide. */
+    private long average(long usual, long nanos) {
+        return usual + (Math.clamp(nanos, 0, SLOWER_TIMES * slowNanos()) - usual) / 8;
+    }
+
+    private long slowNanos() {
+        return Math.max(SLOW_NANOS, SLOWER_TIMES * usualSinglyNanos);
+    }
+
     private synchronized void measured(long nanos) {
-        usualNanos += (Math.max(0, nanos) - usualNanos) / 8;
-        if (usualNanos > SLOW_NANOS) {
+        usualNanos = average(usualNanos, nanos);
+        if (usualNanos > slowNanos()) {
             pause();
         }
     }

@@ -60,6 +60,13 @@ final class SyncHelpers implements SyncTicket.Spread {
         return fileSystem.sync(directory, files);
     }
 
+    @Override
+    public void syncSingly(List<Runnable> pieces) {
+        long began = System.nanoTime();
+        run(pieces);
+        fileSystem.measuredSingly(System.nanoTime() - began);
+    }
+
     private static void run(Runnable piece, CountDownLatch left, AtomicReference<RuntimeException> failure) {
         try {
             piece.run();

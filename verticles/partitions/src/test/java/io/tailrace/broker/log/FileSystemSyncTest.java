@@ -137,6 +137,35 @@ class FileSystemSyncTest {
     }
 
     @Test
+    void continuesAfterOneStallOfTheDisk() {
+        kernel.syncNanos = 100 * FileSystemSync.SLOW_NANOS;
+        sync();
+
+        assertThat(sync()).isTrue();
+    }
+
+    @Test
+    void continuesOnABusyDiskWhereSyncingEachFileIsSlowToo() {
+        kernel.syncNanos = 2 * FileSystemSync.SLOW_NANOS;
+        syncOrTakeSingly(100, FileSystemSync.SLOW_NANOS);
+        kernel.nowNanos += FileSystemSync.PAUSE_NANOS;
+
+        assertThat(syncOrTakeSingly(10 * FileSystemSync.COMPARE_EVERY, FileSystemSync.SLOW_NANOS))
+                .isEqualTo(10);
+    }
+
+    @Test
+    void pausesAgainOnceSyncingEachFileHasBecomeQuick() {
+        kernel.syncNanos = 2 * FileSystemSync.SLOW_NANOS;
+        syncOrTakeSingly(100, FileSystemSync.SLOW_NANOS);
+        kernel.nowNanos += FileSystemSync.PAUSE_NANOS;
+
+        syncOrTakeSingly(10 * FileSystemSync.COMPARE_EVERY, 1_000_000);
+
+        assertThat(syncOrTakeSingly(10, 1_000_000)).isEqualTo(10);
+    }
+
+    @Test
     void failsIfTheCallFails() {
         kernel.fails = true;
 
@@ -184,6 +213,18 @@ class FileSystemSyncTest {
 
     private boolean sync() {
         return sync.sync(directory, files);
+    }
+
+    /** Returns how many of the syncs were declined. */
+    private int syncOrTakeSingly(int times, long singlyNanos) {
+        int declined = 0;
+        for (int i = 0; i < times; i++) {
+            if (!sync()) {
+                sync.measuredSingly(singlyNanos);
+                declined++;
+            }
+        }
+        return declined;
     }
 
     private FileChannel channel(int file) {
