@@ -38,6 +38,9 @@ final class ProducerLoop extends ClientLoop {
     /** Too large for the journal, so that a late follower defers the sync. */
     private static final int LARGE_BYTES = 70_000;
 
+    /** Whether all partitions sometimes get a large record at once, so that nodes sync their files with one {@code syncfs}. */
+    private static final boolean BURSTS = Boolean.getBoolean("tailrace.chaos.bursts");
+
     /** Numbers of producer objects, and values, of all producers of the process. */
     static final AtomicInteger PRODUCERS = new AtomicInteger();
 
@@ -96,9 +99,12 @@ final class ProducerLoop extends ClientLoop {
         KafkaProducer<Void, ByteBuffer> producer =
                 new KafkaProducer<>(config(bootstrap), new VoidSerializer(), new ByteBufferSerializer());
         try {
-            for (long sequence = 0; lives(untilMs) && !unusable[0]; sequence++) {
-                room.acquireUninterruptibly();
-                send(producer, id, sequence, room, unusable);
+            long sequence = 0;
+            while (lives(untilMs) && !unusable[0]) {
+                for (ProducerRecord<Void, ByteBuffer> record : nextRecords()) {
+                    room.acquireUninterruptibly();
+                    send(producer, id, sequence++, record, room, unusable);
+                }
                 rest(1 + random.nextInt(Math.max(1, 2_000 / perSecond)));
             }
         } finally {
@@ -107,16 +113,32 @@ final class ProducerLoop extends ClientLoop {
         }
     }
 
-    private void send(
-            KafkaProducer<Void, ByteBuffer> producer, int id, long sequence, Semaphore room, boolean[] unusable) {
+    private List<ProducerRecord<Void, ByteBuffer>> nextRecords() {
+        if (BURSTS && random.nextInt(30) == 0) {
+            return partitions.stream().map(to -> record(to, LARGE_BYTES)).toList();
+        }
         TopicPartition to = partitions.get(random.nextInt(partitions.size()));
-        long value = VALUES.incrementAndGet();
         boolean isLarge = ChaosRun.LATE && random.nextInt(20) == 0;
-        ByteBuffer bytes = ByteBuffer.allocate(isLarge ? LARGE_BYTES : Long.BYTES + random.nextInt(RECORD_BYTES_MAX));
-        bytes.putLong(value).rewind();
+        return List.of(record(to, isLarge ? LARGE_BYTES : Long.BYTES + random.nextInt(RECORD_BYTES_MAX)));
+    }
+
+    private static ProducerRecord<Void, ByteBuffer> record(TopicPartition to, int bytes) {
+        ByteBuffer value = ByteBuffer.allocate(bytes).putLong(0, VALUES.incrementAndGet());
+        return new ProducerRecord<>(to.topic(), to.partition(), null, value);
+    }
+
+    private void send(
+            KafkaProducer<Void, ByteBuffer> producer,
+            int id,
+            long sequence,
+            ProducerRecord<Void, ByteBuffer> record,
+            Semaphore room,
+            boolean[] unusable) {
+        TopicPartition to = new TopicPartition(record.topic(), record.partition());
+        long value = record.value().getLong(0);
         long beganMs = history.nowMs();
         try {
-            producer.send(new ProducerRecord<>(to.topic(), to.partition(), null, bytes), (metadata, error) -> {
+            producer.send(record, (metadata, error) -> {
                 room.release();
                 boolean ok = error == null;
                 history.add(new Send(

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Each node in a network namespace of its own on one bridge, with an ext4 file system of its own in a file. Needs Linux, root, iproute2,
- * util-linux, e2fsprogs and perl; no kernel modules for filtering.
+ * Each node in a network namespace of its own on one bridge, with its own ext4 or XFS file system in a file. Needs Linux, root, iproute2,
+ * util-linux, e2fsprogs or xfsprogs, and perl; no kernel modules for filtering.
  *
  * <p><b>Cutting a link one way</b>: the sender gets a false hardware address for the receiver. Its packets vanish, as with a
  * broken cable: nothing is refused or reported.
  *
- * <p><b>Power</b>: ext4's own shutdown call drops unsynced data in memory ({@code EXT4_IOC_SHUTDOWN}, without a flush of its
+ * <p><b>Power</b>: the shutdown call of both file systems drops unsynced data in memory ({@code EXT4_IOC_SHUTDOWN}, without a flush of the
  * journal). Then the file system is mounted again from its file.
  *
  * <p><b>Slowness</b>: {@code fsfreeze} holds writers and syncs.
@@ -31,6 +31,7 @@ final class RootSite implements Site {
     private static final int KAFKA_PORT = 9092;
     static final int CLUSTER_PORT = 19192;
     private static final long DISK_BYTES = 1L << 30;
+    private static final String FILE_SYSTEM = System.getProperty("tailrace.chaos.filesystem", "ext4");
 
     /** Flag of the shutdown call: the journal is not flushed first. */
     private static final int NO_LOG_FLUSH = 2;
@@ -105,7 +106,12 @@ final class RootSite implements Site {
 
     private void format(int node) throws IOException {
         Shell.run("truncate", "-s", Long.toString(DISK_BYTES), image(node).toString());
-        Shell.run("mkfs.ext4", "-q", "-F", "-m", "0", image(node).toString());
+        String image = image(node).toString();
+        switch (FILE_SYSTEM) {
+            case "ext4" -> Shell.run("mkfs.ext4", "-q", "-F", "-m", "0", image);
+            case "xfs" -> Shell.run("mkfs.xfs", "-q", "-f", image);
+            default -> throw new IllegalArgumentException("the file system must be ext4 or xfs, not " + FILE_SYSTEM);
+        }
         Files.createDirectories(mount(node));
         mountDisk(node);
     }
