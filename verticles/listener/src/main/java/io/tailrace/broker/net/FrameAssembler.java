@@ -110,7 +110,7 @@ public final class FrameAssembler {
     }
 
     /** Whether the beginning of a frame has arrived and its end has not. */
-    boolean isPartial() {
+    public boolean isPartial() {
         return length != NO_LENGTH || lengthBytes > 0;
     }
 

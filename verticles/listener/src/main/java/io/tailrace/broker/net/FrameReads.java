@@ -22,6 +22,9 @@ public final class FrameReads implements RecvByteBufAllocator {
     private static final AdaptiveRecvByteBufAllocator ADAPTIVE =
             new AdaptiveRecvByteBufAllocator(256, 1024, FrameAssembler.FIRST_BYTES);
 
+    /** With a heap of up to 512 MiB, Netty's default allocator reuses no larger buffers. */
+    private static final int SMALL_BYTES = 16 * 1024;
+
     private final Supplier<@Nullable ByteBuf> target;
 
     public FrameReads(Supplier<@Nullable ByteBuf> target) {
@@ -47,7 +50,9 @@ public final class FrameReads implements RecvByteBufAllocator {
         @Override
         public ByteBuf allocate(ByteBufAllocator alloc) {
             ByteBuf frame = target.get();
-            return frame != null ? frame : adaptive.allocate(alloc);
+            return frame != null
+                    ? frame
+                    : adaptive.allocate(adaptive.guess() > SMALL_BYTES ? FrameAssembler.POOL : alloc);
         }
 
         @Override

@@ -49,6 +49,7 @@ final class FileSystemSync {
     static final int FIRST_SYNCS = 32;
 
     static final long MAX_DIRTY_BYTES = 64 << 20;
+    static final long CLEAN_NANOS = 100_000_000;
     static final long SLOW_NANOS = 25_000_000;
     static final long PAUSE_NANOS = 10_000_000_000L;
 
@@ -66,7 +67,7 @@ final class FileSystemSync {
     /** Network and FUSE file systems may return from {@code syncfs} before the data is durable. */
     private static final Set<String> TYPES = Set.of("ext4", "xfs");
 
-    private final Supplier<Optional<Kernel>> calls;
+    private final Supplier<Optional<? extends Kernel>> calls;
     private final LongSupplier clock;
     private final Map<Path, Boolean> suitableDirectories = new HashMap<>();
     private final Map<FileChannel, Boolean> suitableFiles = new WeakHashMap<>();
@@ -74,12 +75,14 @@ final class FileSystemSync {
     private long usualNanos;
     private long usualSinglyNanos;
     private long pausedUntilNanos;
+    private long cleanUntilNanos;
 
     /** @param clock returns nanoseconds */
-    FileSystemSync(Supplier<Optional<Kernel>> calls, LongSupplier clock) {
+    FileSystemSync(Supplier<Optional<? extends Kernel>> calls, LongSupplier clock) {
         this.calls = calls;
         this.clock = clock;
         this.pausedUntilNanos = clock.getAsLong();
+        this.cleanUntilNanos = pausedUntilNanos;
     }
 
     /**
@@ -116,7 +119,7 @@ final class FileSystemSync {
             if (!suitableDirectories.containsKey(directory)) {
                 suitableDirectories.put(directory, TYPES.contains(kernel.type(directory)));
             }
-            if (!suitableDirectories.getOrDefault(directory, false) || kernel.dirtyBytes() > MAX_DIRTY_BYTES) {
+            if (!suitableDirectories.getOrDefault(directory, false) || isMuchUnsynced(kernel)) {
                 return false;
             }
             for (FileChannel file : files) {
@@ -130,6 +133,18 @@ final class FileSystemSync {
             pause();
             return false;
         }
+    }
+
+    /** Asking the kernel costs a third as much as {@code syncfs}, so a low figure stays valid for a moment. */
+    private boolean isMuchUnsynced(Kernel kernel) throws IOException {
+        long nowNanos = clock.getAsLong();
+        if (nowNanos - cleanUntilNanos >= 0) {
+            if (kernel.dirtyBytes() > MAX_DIRTY_BYTES) {
+                return true;
+            }
+            cleanUntilNanos = nowNanos + CLEAN_NANOS;
+        }
+        return false;
     }
 
     /** Records how long the caller took to sync each file, after {@link #sync} returned false. */

@@ -43,6 +43,7 @@ final class Followers {
     private final Replies replies;
     private final TouchedPartitions touched;
     private final ParkedReads reads;
+    private final FollowerPages pages;
     private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
@@ -52,10 +53,11 @@ final class Followers {
     /** What came with the answer that is being looked at. */
     private ByteBuffer records = NO_RECORDS;
 
-    Followers(Replies replies, TouchedPartitions touched, ParkedReads reads) {
+    Followers(Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages) {
         this.replies = replies;
         this.touched = touched;
         this.reads = reads;
+        this.pages = pages;
     }
 
     void onTurn(Call<?> call, FollowerTurn turn, HostedPartitions partitions, long nowMs) {
@@ -160,6 +162,7 @@ final class Followers {
         return switch (result) {
             case AppendResult.Appended appended -> {
                 partition.copying(true);
+                partition.copied(bytes);
                 touched.add(partition, bytes);
                 if (!refusals.isEmpty() && refusals.remove(partition.key()) != null) {
                     LOG.info("{}: copying again", partition.log().topicPartition());
@@ -181,6 +184,7 @@ final class Followers {
         if (partition.isCopying()) {
             partition.copying(false);
             step(partition, new FollowerEvent.Written(), nowMs);
+            pages.written(partition);
         }
     }
 

@@ -37,6 +37,9 @@ final class HostedPartition {
 
     private long visibleBytes;
 
+    /** Bytes copied from leaders since {@link FollowerPages} last released pages. */
+    private long copiedBytes;
+
     /** The last stable offset when {@link #stableOffsetMoved} was last asked. */
     private long stableOffset = -1;
 
@@ -226,6 +229,17 @@ final class HostedPartition {
     void copies(@Nullable FollowedPartitions now, boolean isTold) {
         copies = now;
         told = isTold;
+    }
+
+    void copied(int bytes) {
+        copiedBytes += bytes;
+    }
+
+    /** Returns the copied bytes and counts anew, or returns 0 while there are fewer than {@code leastBytes}. */
+    long takeCopiedBytes(long leastBytes) {
+        long taken = copiedBytes < leastBytes ? 0 : copiedBytes;
+        copiedBytes -= taken;
+        return taken;
     }
 
     void copying(boolean now) {

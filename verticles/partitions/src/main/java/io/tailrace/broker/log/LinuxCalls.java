@@ -19,14 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The system calls behind {@link FileSystemSync}. They need {@code java.lang.foreign}, which is final in Java 22. The project compiles for Java 21, so this
+ * The system calls behind {@link FileSystemSync} and {@link FollowerPages}. They need {@code java.lang.foreign}, which is final in Java 22. The project compiles for Java 21, so this
  * class links them by reflection. Safe from any thread.
  */
-final class LinuxCalls implements FileSystemSync.Kernel {
+final class LinuxCalls implements FileSystemSync.Kernel, FollowerPages.Cache {
 
     private static final Logger LOG = LoggerFactory.getLogger(LinuxCalls.class);
 
     private static final int SYNC_FILE_RANGE_WAIT_BEFORE = 1;
+    private static final int POSIX_FADV_DONTNEED = 4;
 
     /** The line "Dirty:" is in this part of {@code /proc/meminfo}. */
     private static final int MEMINFO_BYTES = 1024;
@@ -34,12 +35,12 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     private final MethodHandle descriptor;
     private final MethodHandle syncfs;
     private final MethodHandle syncFileRange;
+    private final MethodHandle advise;
     private final FileChannel meminfo;
 
     /** Linking takes a moment, so the first use starts it on another thread. */
     private static final class Linked {
-        static final CompletableFuture<Optional<FileSystemSync.Kernel>> CALLS =
-                CompletableFuture.supplyAsync(LinuxCalls::link);
+        static final CompletableFuture<Optional<LinuxCalls>> CALLS = CompletableFuture.supplyAsync(LinuxCalls::link);
     }
 
     private LinuxCalls() throws ReflectiveOperationException, IOException {
@@ -51,15 +52,21 @@ final class LinuxCalls implements FileSystemSync.Kernel {
         descriptor = MethodHandles.filterReturnValue(lookup.unreflectGetter(field), lookup.unreflect(number));
         syncfs = function("syncfs", "JAVA_INT");
         syncFileRange = function("sync_file_range", "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
+        advise = function("posix_fadvise", "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
         meminfo = FileChannel.open(Path.of("/proc/meminfo"));
     }
 
     /** Returns the calls, or nothing if they are not linked yet, or this Java or this system does not have them. */
-    static Optional<FileSystemSync.Kernel> get() {
+    static Optional<LinuxCalls> get() {
         return Linked.CALLS.getNow(Optional.empty());
     }
 
-    static Optional<FileSystemSync.Kernel> link() {
+    /** Releases the pages if the calls are linked. */
+    static void releasePages(FileChannel file, long position, long bytes) {
+        get().ifPresent(linux -> linux.release(file, position, bytes));
+    }
+
+    static Optional<LinuxCalls> link() {
         if (!isSupported()) {
             return Optional.empty();
         }
@@ -124,6 +131,19 @@ final class LinuxCalls implements FileSystemSync.Kernel {
             return (int) syncFileRange.invokeExact(number(file), 0L, 0L, SYNC_FILE_RANGE_WAIT_BEFORE) == 0;
         } catch (Throwable e) {
             throw new IllegalStateException("cannot call sync_file_range", e);
+        }
+    }
+
+    @Override
+    public void release(FileChannel file, long position, long bytes) {
+        int error;
+        try {
+            error = (int) advise.invokeExact(number(file), position, bytes, POSIX_FADV_DONTNEED);
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot call posix_fadvise", e);
+        }
+        if (error != 0) {
+            LOG.debug("posix_fadvise returned {}, so the pages stay in the cache", error);
         }
     }
 

@@ -124,7 +124,8 @@ public final class PartitionLogVerticle extends VerticleBase {
         leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, ports.meters());
         reads = new Reads(replies, leaders, parked, reader, rules.followersServe());
         failures = new FailureReports(context, ports.controller(), rules.nodeId());
-        followers = new Followers(replies, touched, parked);
+        FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, rules.followersServe());
+        followers = new Followers(replies, touched, parked, pages);
         partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked);
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, ports.directories());

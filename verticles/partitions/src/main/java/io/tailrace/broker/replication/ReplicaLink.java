@@ -50,6 +50,8 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     /** A batch has no bound here but what its producer was allowed; memory is only taken for what has come. */
     private static final int FRAME_BYTES_MAX = Integer.MAX_VALUE - Integer.BYTES;
 
+    private static final int READ_BYTES = 256 * 1024;
+
     private final Owner owner;
     private final ChannelHandlerContext vertxHandler;
     private final @Nullable SslHandler handshaken;
@@ -78,10 +80,13 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         tls = handshaken == null ? null : new TlsRecords(handshaken.engine(), channel);
     }
 
-    /** Where the socket is to read to; null for a buffer of its own choice, as what is encrypted is no part of a frame yet. */
+    /** Returns the buffer for the next read of the socket, or null for a small one. Ciphertext of a large frame gets a large buffer, which saves reads. */
     @Nullable
     ByteBuf target() {
-        return tls == null ? frameTarget() : null;
+        if (tls == null) {
+            return frameTarget();
+        }
+        return frames != null && frames.isPartial() ? FrameAssembler.POOL.directBuffer(READ_BYTES) : null;
     }
 
     private @Nullable ByteBuf frameTarget() {
@@ -133,6 +138,10 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         }
         owner.take(message, frame);
     }
+
+    /** One fetch at a time bounds the output. With this event, later handlers would flush through the idle TLS handler twice for each write. */
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext channel) {}
 
     @Override
     public void channelInactive(ChannelHandlerContext channel) {

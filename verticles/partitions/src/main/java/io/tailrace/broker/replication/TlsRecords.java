@@ -3,6 +3,7 @@ package io.tailrace.broker.replication;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.tailrace.broker.net.FrameAssembler;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -64,7 +65,7 @@ final class TlsRecords {
                 left -= result.bytesConsumed();
                 if (piece == null) {
                     long bytes = result.bytesProduced() + left + OVERHEAD_BYTES * (left / 16_000 + 1);
-                    piece = socket.alloc().directBuffer((int) Math.min(bytes, PIECE_BYTES));
+                    piece = FrameAssembler.POOL.directBuffer((int) Math.min(bytes, PIECE_BYTES));
                 }
                 piece.writeBytes(outgoing.flip());
                 if (left == 0 || piece.writerIndex() + outgoing.capacity() > PIECE_BYTES) {
@@ -118,7 +119,7 @@ final class TlsRecords {
         if (offered != null) {
             offered.release();
         }
-        return socket.alloc().directBuffer(bytes);
+        return FrameAssembler.POOL.directBuffer(bytes);
     }
 
     private boolean decrypt(ByteBuf target, Consumer<ByteBuf> reader) throws SSLException {

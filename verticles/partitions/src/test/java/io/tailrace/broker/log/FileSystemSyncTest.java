@@ -125,6 +125,16 @@ class FileSystemSyncTest {
     }
 
     @Test
+    void noticesMuchUnsyncedDataAfterAMoment() {
+        assertThat(sync()).isTrue();
+        kernel.dirtyBytes = FileSystemSync.MAX_DIRTY_BYTES + 1;
+        assertThat(sync()).isTrue();
+
+        kernel.nowNanos += FileSystemSync.CLEAN_NANOS;
+        assertThat(sync()).isFalse();
+    }
+
+    @Test
     void pausesAfterSlowSyncsButNotAfterOne() {
         kernel.syncNanos = 4 * FileSystemSync.SLOW_NANOS;
         for (int i = 0; i < 10; i++) {
