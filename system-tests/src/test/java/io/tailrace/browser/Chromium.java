@@ -34,12 +34,17 @@ final class Chromium implements AutoCloseable {
     /** A name that browsers do not take for this machine, and so for no secure context. */
     static final String ELSEWHERE = "console.test";
 
-    /** Saves CPU that no page needs: an emulated graphics card, spare processes, and the browser's own toolbar and pop-ups. */
+    /** Saves CPU that no page needs: an emulated graphics card, a new process for each page load, and the browser's own toolbar and pop-ups. */
     private static final List<String> FRUGAL = List.of(
             "--disable-gpu",
             "--disable-component-update",
+            "--disable-site-isolation-trials",
+            "--disable-back-forward-cache",
+            "--process-per-site",
+            "--renderer-process-limit=1",
             "--disable-features=SpareRendererForSitePerProcess,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton,"
-                    + "WebUIOmniboxPopup,WebUIOmniboxAimPopup");
+                    + "WebUIOmniboxPopup,WebUIOmniboxAimPopup,ProactivelySwapBrowsingInstance,RenderDocument,"
+                    + "BackForwardCache,PaintHolding");
 
     /** With less, as in many containers, the browser's processes share memory through files on disk. */
     private static final long SHARED_MEMORY_BYTES = 2L << 30;

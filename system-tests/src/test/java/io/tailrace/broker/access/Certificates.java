@@ -4,7 +4,9 @@ package io.tailrace.broker.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
@@ -55,11 +57,15 @@ public final class Certificates {
     /** A store that believes these identities. */
     public Path trusting(String name, Path... identities) throws Exception {
         Path store = dir.resolve(name + ".p12");
+        KeyStore trusted = KeyStore.getInstance("PKCS12");
+        trusted.load(null, null);
         for (Path identity : identities) {
             String alias = identity.getFileName().toString().replace(".p12", "");
-            Path certificate = dir.resolve(alias + ".crt");
-            keytool("-exportcert", "-rfc", "-alias", alias, "-file", certificate.toString(), identity);
-            keytool("-importcert", "-noprompt", "-alias", alias, "-file", certificate.toString(), store);
+            KeyStore own = KeyStore.getInstance(identity.toFile(), PASSWORD.toCharArray());
+            trusted.setCertificateEntry(alias, own.getCertificate(alias));
+        }
+        try (OutputStream file = Files.newOutputStream(store)) {
+            trusted.store(file, PASSWORD.toCharArray());
         }
         return store;
     }
