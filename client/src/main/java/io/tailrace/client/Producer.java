@@ -76,7 +76,7 @@ public final class Producer<K, V> {
      * Sends a whole stream as fast as brokers take it: asks it for more while there is room, so that an endless one is as good as a short one.
      *
      * @return how many records there were, once all replicas in sync have them. Fails with the stream, or with the first record that cannot be written, as {@link #send} does; those before it
-     *     that are under way may be written nevertheless
+     *     that are under way may be written nevertheless. It also fails if the client closes before the stream has ended
      */
     public Uni<Long> sendAll(Multi<ProducerRecord<K, V>> records) {
         return Uni.createFrom().deferred(() -> {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Writes a stream of records as fast as brokers take it. Asks for more while there is room for them; at most {@link #PORTION} are here without. Its state belongs to the client's context; the
  * source may call from any thread.
  */
-final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt {
+final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lifecycle.Part {
 
     private static final int PORTION = 100;
 
@@ -52,13 +52,18 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt {
     }
 
     void cancel() {
-        own.runOnContext(go -> stop(new CancellationException("cancelled")));
+        own.runOnContext(go -> fail(new CancellationException("cancelled")));
     }
 
     @Override
     public void onSubscribe(Flow.Subscription begun) {
         own.runOnContext(go -> {
             subscription = begun;
+            if (end.future().isComplete()) {
+                begun.cancel();
+                return;
+            }
+            writer.endsWithTheClient(this, end.future());
             write();
         });
     }
@@ -69,7 +74,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt {
         try {
             encoded = encoder.apply(record);
         } catch (RuntimeException unserializable) {
-            own.runOnContext(go -> stop(unserializable));
+            own.runOnContext(go -> fail(unserializable));
             return;
         }
         encoded.isSentFor(this);
@@ -84,7 +89,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt {
 
     @Override
     public void onError(Throwable failure) {
-        own.runOnContext(go -> stop(failure));
+        own.runOnContext(go -> fail(failure));
     }
 
     @Override
@@ -133,10 +138,22 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt {
 
     @Override
     public void failed(Throwable cause) {
-        stop(cause);
+        fail(cause);
     }
 
-    private void stop(Throwable cause) {
+    /** The source may be endless, so a closing client waits only for the records that the writer has. */
+    @Override
+    public Future<Void> finish() {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> stop(Throwable cause) {
+        fail(cause);
+        return Future.succeededFuture();
+    }
+
+    private void fail(Throwable cause) {
         if (end.tryFail(cause) && subscription != null) {
             subscription.cancel();
         }

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -144,6 +145,28 @@ class ReactiveCloseIT {
         assertThat(whole).succeedsWithin(PATIENCE);
     }
 
+    @Test
+    void aSilentStreamOfRecordsFailsAndIsCancelled() {
+        TailraceClient own = TailraceClient.create(
+                fixture.vertx(), ClientOptions.of(fixture.broker().address()));
+        CompletableFuture<Void> asked = new CompletableFuture<>();
+        CompletableFuture<Void> cancelled = new CompletableFuture<>();
+        Multi<ProducerRecord<String, String>> silent = Multi.createFrom()
+                .<ProducerRecord<String, String>>nothing()
+                .onRequest()
+                .invoke(() -> asked.complete(null))
+                .onCancellation()
+                .invoke(() -> cancelled.complete(null));
+        CompletableFuture<Long> stream = producer(own).sendAll(silent).subscribeAsCompletionStage();
+        assertThat(asked).succeedsWithin(PATIENCE);
+
+        own.close(PATIENCE).await().atMost(PATIENCE);
+
+        await().atMost(Duration.ofSeconds(20)).until(stream::isDone);
+        assertThat(stream.exceptionNow()).hasMessage("the client is closed");
+        assertThat(cancelled).succeedsWithin(PATIENCE);
+    }
+
     /** Reads in two ways, and writes in three, until it is closed. */
     private static final class Service {
 
@@ -172,7 +195,10 @@ class ReactiveCloseIT {
             for (int i = random.nextInt(200); i > 0; i--) {
                 written.add(producer.send(new ProducerRecord<>(TOPIC, "single")).subscribeAsCompletionStage());
             }
-            written.add(producer.sendAll(records(random.nextInt(2_000))).subscribeAsCompletionStage());
+            AtomicBoolean isTaken = new AtomicBoolean();
+            CompletableFuture<Long> stream = producer.sendAll(
+                            records(random.nextInt(2_000)).onCompletion().invoke(() -> isTaken.set(true)))
+                    .subscribeAsCompletionStage();
             written.add(producer.inTransaction(tx -> tx.send(new ProducerRecord<>(WHOLES, "whole")))
                     .subscribeAsCompletionStage());
             Consumer<String, String> consumer = client.consumer(new StringDeserializer(), new StringDeserializer());
@@ -196,11 +222,18 @@ class ReactiveCloseIT {
             if (isCancelled) {
                 member.cancel();
             }
+            if (isTaken.get()) { // else the stream might be endless, so the client does not wait for it
+                written.add(stream);
+            }
             Duration patience = isPatient ? PATIENCE : Duration.ZERO;
             client.close(patience).await().atMost(PATIENCE);
 
             int atTheEnd = begun.get();
             await().atMost(PATIENCE).until(() -> written.stream().allMatch(CompletableFuture::isDone) && work.isDone());
+            await().atMost(PATIENCE).until(stream::isDone);
+            if (isPatient && stream.isCompletedExceptionally()) {
+                assertThat(stream.exceptionNow()).hasMessage("the client is closed");
+            }
             reader.request(Long.MAX_VALUE);
             await().atMost(PATIENCE).until(() -> hasEnded(reader));
             member.request(Long.MAX_VALUE);
