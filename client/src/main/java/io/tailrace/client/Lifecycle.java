@@ -16,12 +16,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has open, and the order in which it ends: streams first, as what is done with their records may well be to send others; then what was sent; then what is left, which fails. On the client's
- * context only.
+ * The open parts of a client, and the order in which they close. Streams close first, because their handlers may send records. Writers then finish, and remaining work fails.
+ * On the client's context only.
  */
 final class Lifecycle {
 
-    /** Something that is open. */
+    /** An open stream or writer. */
     interface Part {
 
         /** Begins nothing new, and completes when all that has begun is done. */
@@ -48,7 +48,7 @@ final class Lifecycle {
     private final Set<Part> streams = new LinkedHashSet<>();
     private final Set<Part> writers = new LinkedHashSet<>();
 
-    /** Take back what {@link #open} has asked of another Vert.x. */
+    /** Removes the close hooks that {@link #open} has added to another Vert.x. */
     private final Map<Part, Runnable> unhook = new HashMap<>();
 
     private @Nullable Throwable streamsRefused;
@@ -89,7 +89,7 @@ final class Lifecycle {
         }
     }
 
-    /** Why no records are taken any more; null as long as they are. */
+    /** Why the client rejects new records; null while it accepts them. */
     @Nullable
     Throwable recordsRefused() {
         return recordsRefused;
@@ -103,11 +103,20 @@ final class Lifecycle {
         writers.add(writer);
     }
 
+    /** Stops the writer if the client closes before {@code end}, or is closed already. */
+    void writesUntil(Part writer, Future<?> end) {
+        isWriting(writer);
+        end.onComplete(done -> isIdle(writer));
+        if (recordsRefused != null) {
+            var unused = writer.stop(recordsRefused);
+        }
+    }
+
     void isIdle(Part writer) {
         writers.remove(writer);
     }
 
-    /** @param atMost for what has begun to be done; none to end at once. Members leave their groups in any case, for which there is some time more if there is none */
+    /** @param atMost the time for running work; zero stops it at once. Members always leave their groups, and get extra time for that if it is zero */
     Future<Void> close(Duration atMost) {
         return close(atMost, new IllegalStateException("the client is closed"), Part::stop);
     }

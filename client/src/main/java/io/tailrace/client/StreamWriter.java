@@ -63,7 +63,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
                 begun.cancel();
                 return;
             }
-            writer.endsWithTheClient(this, end.future());
+            writer.lifecycle().writesUntil(this, end.future());
             write();
         });
     }

@@ -112,14 +112,8 @@ final class Writer implements Lifecycle.Part {
         waitingForRoom.add(again);
     }
 
-    /** Stops the stream when the client closes, even if its source is silent by then. */
-    void endsWithTheClient(Lifecycle.Part stream, Future<?> end) {
-        Throwable closed = lifecycle.recordsRefused();
-        lifecycle.isWriting(stream);
-        end.onComplete(done -> lifecycle.isIdle(stream));
-        if (closed != null) {
-            var unused = stream.stop(closed);
-        }
+    Lifecycle lifecycle() {
+        return lifecycle;
     }
 
     /** As {@link #write}, with a future as the receipt. */

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
+import io.smallrye.mutiny.subscription.Cancellable;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.Consumer;
 import io.tailrace.client.Delivery;
@@ -24,6 +25,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -57,7 +59,7 @@ class ReactiveCloseIT {
     }
 
     @Test
-    void whoeverClosesLeavesNobodyWaitingAndLosesNoAcknowledgement() {
+    void closeEndsEveryOperationAndLosesNoAcknowledgement() {
         long first = Long.getLong("tailrace.seed", System.nanoTime());
         for (long seed = first; seed < first + CLIENTS; seed++) {
             try {
@@ -164,6 +166,41 @@ class ReactiveCloseIT {
 
         await().atMost(Duration.ofSeconds(20)).until(stream::isDone);
         assertThat(stream.exceptionNow()).hasMessage("the client is closed");
+        assertThat(cancelled).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void aSilentStreamThatBeginsAfterTheCloseFails() {
+        TailraceClient own = TailraceClient.create(
+                fixture.vertx(), ClientOptions.of(fixture.broker().address()));
+        Producer<String, String> producer = producer(own);
+        own.close(PATIENCE).await().atMost(PATIENCE);
+
+        CompletableFuture<Long> stream =
+                producer.sendAll(Multi.createFrom().nothing()).subscribeAsCompletionStage();
+
+        await().atMost(PATIENCE).until(stream::isDone);
+        assertThat(stream.exceptionNow()).hasMessage("the client is closed");
+    }
+
+    @Test
+    void aStreamThatIsCancelledBeforeItsSubscriptionCancelsItsSource() {
+        CompletableFuture<Void> cancelled = new CompletableFuture<>();
+        CompletableFuture<Flow.Subscriber<? super ProducerRecord<String, String>>> subscriber =
+                new CompletableFuture<>();
+        Multi<ProducerRecord<String, String>> late =
+                Multi.createFrom().<ProducerRecord<String, String>>safePublisher(subscriber::complete);
+        Cancellable stream =
+                producer(fixture.client()).sendAll(late).subscribe().with(count -> {});
+        assertThat(subscriber).succeedsWithin(PATIENCE);
+
+        stream.cancel();
+        Multi.createFrom()
+                .<ProducerRecord<String, String>>nothing()
+                .onCancellation()
+                .invoke(() -> cancelled.complete(null))
+                .subscribe(subscriber.resultNow());
+
         assertThat(cancelled).succeedsWithin(PATIENCE);
     }
 

@@ -235,7 +235,7 @@ final class HostedPartition {
         copiedBytes += bytes;
     }
 
-    /** Returns the copied bytes and counts anew, or returns 0 while there are fewer than {@code leastBytes}. */
+    /** Returns the copied bytes and resets the counter, or returns 0 while there are fewer than {@code leastBytes}. */
     long takeCopiedBytes(long leastBytes) {
         long taken = copiedBytes < leastBytes ? 0 : copiedBytes;
         copiedBytes -= taken;

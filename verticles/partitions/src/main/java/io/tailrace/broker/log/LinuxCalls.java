@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * The system calls behind {@link FileSystemSync} and {@link FollowerPages}. They need {@code java.lang.foreign}, which is final in Java 22. The project compiles for Java 21, so this
  * class links them by reflection. Safe from any thread.
  */
-final class LinuxCalls implements FileSystemSync.Kernel, FollowerPages.Cache {
+final class LinuxCalls implements FileSystemSync.Kernel {
 
     private static final Logger LOG = LoggerFactory.getLogger(LinuxCalls.class);
 
@@ -134,8 +134,7 @@ final class LinuxCalls implements FileSystemSync.Kernel, FollowerPages.Cache {
         }
     }
 
-    @Override
-    public void release(FileChannel file, long position, long bytes) {
+    void release(FileChannel file, long position, long bytes) {
         int error;
         try {
             error = (int) advise.invokeExact(number(file), position, bytes, POSIX_FADV_DONTNEED);

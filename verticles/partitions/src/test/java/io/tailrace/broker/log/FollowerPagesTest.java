@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -79,11 +80,24 @@ class FollowerPagesTest {
     }
 
     @Test
+    void skipsALogThatWentOfflineAfterTheWrite() {
+        FollowerPages pages = new FollowerPages(recorder, false);
+        copy(new FollowerPages(recorder, true), Map.of(), (shard, partition) -> {
+            partition.copied(STEP_BYTES);
+            shard.delete(partition.log().topicPartition());
+            assertThat(partition.log().isOnline()).isFalse();
+            pages.written(partition);
+        });
+
+        assertThat(released).isEmpty();
+    }
+
+    @Test
     void theRealKernelForgetsOldPagesAndKeepsTheirRecords() throws IOException {
         assumeTrue(LinuxCalls.isSupported());
         assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(directory).type()));
 
-        long size = copy(new FollowerPages(LinuxCalls.link().orElseThrow(), false), Map.of());
+        long size = copy(new FollowerPages(LinuxCalls.link().orElseThrow()::release, false), Map.of());
 
         try (FileChannel file = FileChannel.open(directory.resolve("copied-0/00000000000000000000.log"))) {
             assertThat(file.map(MapMode.READ_ONLY, 0, VALUE_BYTES).isLoaded()).isFalse();
@@ -94,8 +108,13 @@ class FollowerPagesTest {
         }
     }
 
-    /** Copies and syncs batches as a follower does; returns the size of the log. */
     private long copy(FollowerPages pages, Map<String, String> settings) {
+        return copy(pages, settings, (shard, partition) -> {});
+    }
+
+    /** Copies and syncs batches as a follower does; returns the size of the log. */
+    private long copy(
+            FollowerPages pages, Map<String, String> settings, BiConsumer<ShardLog, HostedPartition> afterwards) {
         TestController controller = new TestController();
         controller.join(1, Uuid.randomUuid());
         TopicImage topic = controller.createTopic("copied", List.of(1), 1);
@@ -117,7 +136,9 @@ class FollowerPagesTest {
                 ticket.sync();
                 shard.onSynced(ticket);
             }
-            return log.sizeBytes();
+            long size = log.sizeBytes();
+            afterwards.accept(shard, partition);
+            return size;
         }
     }
 }
