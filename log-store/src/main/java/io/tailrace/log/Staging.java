@@ -85,8 +85,14 @@ final class Staging {
 
     /** Stages batches that have their offsets, from {@link LogState#nextOffset} on. */
     void stage(LoadedLog loaded, ByteBuffer buffer, long endOffset) {
+        boolean isWide = endOffset - state.nextOffset() > Segments.BUFFER_OFFSETS;
+        int position = buffer.position();
         RecordBatchView view = shard.bench().view().over(buffer);
         while (view.next()) {
+            if (isWide) { // a segment may have to begin at any of these batches
+                batches.add(buffer.slice(position, view.sizeInBytes()));
+                position += view.sizeInBytes();
+            }
             if (view.partitionLeaderEpoch() >= 0) {
                 assignEpoch(loaded.epochs(), view.partitionLeaderEpoch(), view.baseOffset());
             }
@@ -99,7 +105,9 @@ final class Staging {
             }
         }
         view.clear();
-        batches.add(buffer);
+        if (!isWide) {
+            batches.add(buffer);
+        }
         bytes += buffer.remaining();
         state.stagedTo(endOffset);
     }

@@ -12,6 +12,7 @@ import io.tailrace.log.producer.CorruptSnapshotException;
 import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.producer.ProducerSnapshot;
 import io.tailrace.log.producer.ProducerStates;
+import io.tailrace.log.segment.GapMarker;
 import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
@@ -128,6 +129,8 @@ public final class LogLoader {
         for (String name : listing.names()) {
             if (name.endsWith(SegmentFiles.DELETED) || name.endsWith(DurableFile.TEMPORARY)) {
                 retired.accept(listing.directory().resolve(name));
+            } else if (GapMarker.isStale(name, listing)) {
+                bench.disk().delete(listing.directory().resolve(name)); // at once, as the same gap may be copied again
             }
         }
     }

@@ -2,6 +2,7 @@
 package io.tailrace.log.recovery;
 
 import io.tailrace.log.LogConfig.SegmentConfig;
+import io.tailrace.log.segment.GapMarker;
 import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
@@ -14,8 +15,7 @@ import java.util.function.Consumer;
 
 /**
  * Finds where a log ends. Segments wholly below the recovery point are taken as they are; from there on every batch is
- * checked. A segment behind a torn one, or one that does not begin where the last one ended, was never synced in order and
- * goes: what is above the recovery point was promised to no one.
+ * checked. A segment is dropped if it comes after a torn one, or after a gap without a {@link GapMarker}: it was never synced.
  */
 final class TailRecovery {
 
@@ -55,8 +55,7 @@ final class TailRecovery {
         long checkedFrom = bases[firstChecked];
         boolean sound = true;
         for (int i = firstChecked; i < bases.length; i++) {
-            boolean follows =
-                    i == firstChecked || bases[i] == segments.getLast().endOffset();
+            boolean follows = i == firstChecked || follows(segments.getLast(), bases[i]);
             if (!sound || !follows) {
                 drop(bases[i]);
                 sound = false;
@@ -75,6 +74,10 @@ final class TailRecovery {
             throw LogLoader.corrupt("the log ends at " + end + " but was synced up to " + recoveryPoint);
         }
         return new Recovered(segments, checkedFrom, end == recoveryPoint && !changed, changed);
+    }
+
+    private boolean follows(Segment previous, long baseOffset) {
+        return baseOffset == previous.endOffset() || listing.has(GapMarker.name(previous.endOffset(), baseOffset));
     }
 
     /** The segments of a log that this process wrote and knows the end of. */

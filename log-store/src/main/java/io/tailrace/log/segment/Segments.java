@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segments {
 
+    /** The batches of one appended buffer span at most so many offsets; a single batch may span more. */
+    public static final long BUFFER_OFFSETS = 1 << 29;
+
     private static final long UNKNOWN = -1;
 
     private final Workbench bench;
@@ -165,13 +168,12 @@ public final class Segments {
     private boolean mustRoll(ByteBuffer buffer, int stagedBytes, SegmentConfig config, long nowMs) {
         Segment segment = active();
         long size = segment.sizeBytes() + stagedBytes;
-        if (size == 0) {
-            return false;
-        }
         RecordBatchView batch = bench.view().at(buffer, 0);
+        boolean tooWide = batch.lastOffset() - segment.baseOffset() > Integer.MAX_VALUE - BUFFER_OFFSETS;
+        if (size == 0) {
+            return tooWide && batch.baseOffset() > segment.baseOffset();
+        }
         boolean tooLarge = size > config.segmentBytes() - buffer.limit();
-        // A buffer's later batches are few and follow closely: a margin of one buffer's bytes is more than its offsets.
-        boolean tooWide = batch.lastOffset() + buffer.limit() - segment.baseOffset() > Integer.MAX_VALUE;
         boolean indexFull = (segment.offsets().file().count() + 1L) * OffsetIndex.ENTRY_BYTES > config.indexBytes()
                 || (segment.times().file().count() + 1L) * TimeIndex.ENTRY_BYTES > config.indexBytes();
         return tooLarge || tooWide || indexFull || ageMs(batch, nowMs) > segmentMs(config);
@@ -179,7 +181,7 @@ public final class Segments {
 
     /**
      * A new segment begins where the last one ends, even if the next batch lies higher, as in a copy of a compacted log. So
-     * recovery can distinguish a lost tail from a gap. The exception is a gap too wide for an index entry.
+     * recovery can distinguish a lost tail from a gap. A gap too wide for an index entry gets a {@link GapMarker} instead.
      */
     private long nextBase(RecordBatchView batch) {
         long end = endOffset();
@@ -205,6 +207,10 @@ public final class Segments {
     /** Seals the active segment and begins a new one at {@code baseOffset}, which is at or above the end. */
     public void roll(long baseOffset, long nowMs) {
         Segment sealed = active();
+        if (baseOffset > sealed.endOffset()) {
+            sealed.createFile(); // even if it is empty, so that the log keeps its start
+            GapMarker.create(bench.disk(), directory, sealed.endOffset(), baseOffset);
+        }
         sealed.seal();
         sealed.giveRoomBack();
         if (sealed.exists()) {

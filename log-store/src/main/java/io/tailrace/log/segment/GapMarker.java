@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log.segment;
+
+import io.tailrace.log.disk.Disk;
+import java.nio.file.Path;
+
+/**
+ * An empty file that says a segment begins above the end of the one before. Without it, recovery takes such a gap for lost
+ * batches, and drops the segment. It becomes durable with the directory, as the segment's own files do.
+ */
+public final class GapMarker {
+
+    private static final String SUFFIX = ".gap";
+
+    private GapMarker() {}
+
+    /** The name for a gap from {@code endOffset} up to the segment at {@code baseOffset}. */
+    public static String name(long endOffset, long baseOffset) {
+        return SegmentFiles.name(baseOffset, "." + endOffset + SUFFIX);
+    }
+
+    static void create(Disk disk, Path directory, long endOffset, long baseOffset) {
+        disk.open(directory.resolve(name(endOffset, baseOffset)), Disk.OpenMode.CREATE)
+                .close();
+    }
+
+    /** Whether the file is a marker of a segment that no longer exists. */
+    public static boolean isStale(String name, SegmentListing listing) {
+        return name.endsWith(SUFFIX) && !listing.has(name.substring(0, name.indexOf('.')) + SegmentFiles.LOG);
+    }
+}
