@@ -62,6 +62,13 @@ final class ChaosRun {
     private static final Map<String, String> TOPIC_CONFIG =
             Map.of("min.insync.replicas", "2", "segment.bytes", "1048576", "segment.ms", "5000");
 
+    /** Followers release the page cache only within a segment, and keep its newest 4 MiB. */
+    private static final Map<String, String> LARGE_SEGMENTS =
+            Map.of("segment.bytes", "33554432", "segment.ms", "600000");
+
+    /** Whether all partitions sometimes get a large record at once, so that nodes use {@code syncfs} and followers release pages. */
+    static final boolean BURSTS = Boolean.getBoolean("tailrace.chaos.bursts");
+
     /** Whether the topic has late syncs. */
     static final boolean LATE = Boolean.getBoolean("tailrace.chaos.late");
 
@@ -139,7 +146,7 @@ final class ChaosRun {
         return anomalies;
     }
 
-    private static void begin(ClusterProcesses cluster, ClusterView view) {
+    private void begin(ClusterProcesses cluster, ClusterView view) {
         await().atMost(Duration.ofSeconds(120))
                 .pollInterval(Duration.ofMillis(200))
                 .ignoreExceptions()
@@ -155,8 +162,11 @@ final class ChaosRun {
         await().atMost(Duration.ofSeconds(120)).until(view::isWhole);
     }
 
-    private static boolean create(ClusterView view) throws Exception {
+    private boolean create(ClusterView view) throws Exception {
         Map<String, String> configs = new HashMap<>(TOPIC_CONFIG);
+        if (BURSTS && !faults.contains(Fault.CORRUPT)) {
+            configs.putAll(LARGE_SEGMENTS);
+        }
         if (LATE) {
             configs.put("follower.late.sync.enable", "true");
         }

@@ -38,9 +38,6 @@ final class ProducerLoop extends ClientLoop {
     /** Too large for the journal, so that a late follower defers the sync. */
     private static final int LARGE_BYTES = 70_000;
 
-    /** Whether all partitions sometimes get a large record at once, so that nodes sync their files with one {@code syncfs}. */
-    private static final boolean BURSTS = Boolean.getBoolean("tailrace.chaos.bursts");
-
     /** Numbers of producer objects, and values, of all producers of the process. */
     static final AtomicInteger PRODUCERS = new AtomicInteger();
 
@@ -114,7 +111,7 @@ final class ProducerLoop extends ClientLoop {
     }
 
     private List<ProducerRecord<Void, ByteBuffer>> nextRecords() {
-        if (BURSTS && random.nextInt(30) == 0) {
+        if (ChaosRun.BURSTS && random.nextInt(30) == 0) {
             return partitions.stream().map(to -> record(to, LARGE_BYTES)).toList();
         }
         TopicPartition to = partitions.get(random.nextInt(partitions.size()));
