@@ -71,8 +71,8 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private Map<TopicPartition, Uuid> target = Map.of();
     private long beginNs;
     private boolean wasMember;
-    private boolean isToldOfOther;
-    private boolean isToldOfDelay;
+    private boolean hasWarnedOfOther;
+    private boolean hasWarnedOfDelay;
     private boolean isMoving;
     private long moveTimer = -1;
     private int attempts;
@@ -234,14 +234,14 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             return false;
         }
         if (!wasMember
-                && !isToldOfDelay
+                && !hasWarnedOfDelay
                 && System.nanoTime() - beginNs > options.deliveryTimeout().toNanos()) {
-            isToldOfDelay = true;
+            hasWarnedOfDelay = true;
             log.warn("group {} cannot be joined yet: {}", membership.group(), failure.toString());
         }
         boolean isTaken = failure instanceof UnreleasedInstanceIdException;
-        if (isTaken && !isToldOfOther) {
-            isToldOfOther = true;
+        if (isTaken && !hasWarnedOfOther) {
+            hasWarnedOfOther = true;
             log.warn(
                     "group {} has a member {} that has not left; this one takes its place when it does, or is given up",
                     membership.group(),

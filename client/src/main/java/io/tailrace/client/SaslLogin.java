@@ -93,7 +93,7 @@ final class SaslLogin {
     private Future<Void> scram() {
         SaslClient client;
         try {
-            client = new ScramSaslClient(ScramMechanism.forMechanismName(login.mechanism()), this::tell);
+            client = new ScramSaslClient(ScramMechanism.forMechanismName(login.mechanism()), this::answerCallbacks);
         } catch (NoSuchAlgorithmException missing) {
             return Future.failedFuture(missing);
         }
@@ -108,7 +108,7 @@ final class SaslLogin {
                         : show(token).compose(answer -> step(client, answer)));
     }
 
-    private void tell(Callback[] callbacks) {
+    private void answerCallbacks(Callback[] callbacks) {
         for (Callback callback : callbacks) {
             if (callback instanceof NameCallback it) {
                 it.setName(login.user());

@@ -68,7 +68,7 @@ final class Sending<K, V> {
         }
     }
 
-    private void tell() {
+    private void report() {
         List<Sent> all = over;
         over = new ArrayList<>(all.size()); // most likely there are as many next time
         for (int i = 0; i < all.size(); ) {
@@ -78,7 +78,7 @@ final class Sending<K, V> {
                 i++;
             }
             List<Sent> its = all.subList(first, i);
-            caller.runOnContext(go -> its.forEach(Sent::tell));
+            caller.runOnContext(go -> its.forEach(Sent::report));
         }
     }
 
@@ -112,11 +112,11 @@ final class Sending<K, V> {
         private void end() {
             over.add(this);
             if (over.size() == 1) {
-                bridge.own().runOnContext(go -> Sending.this.tell());
+                bridge.own().runOnContext(go -> Sending.this.report());
             }
         }
 
-        private void tell() {
+        private void report() {
             UniSubscriber<? super RecordMetadata> waiting = subscriber;
             if (waiting == null) {
                 return;

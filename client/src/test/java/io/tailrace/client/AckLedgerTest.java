@@ -93,7 +93,7 @@ final class AckLedgerTest {
     }
 
     @Test
-    void tellsOnceOfARecordThatHoldsOthersUp() {
+    void reportsOnceARecordThatDelaysOthers() {
         ledger.delivered(10);
         ledger.delivered(11);
         assertThat(ledger.isStuck(0, 100)).isFalse();

@@ -27,7 +27,7 @@ class FirstContactTest {
     }
 
     @Test
-    void whoTriesLaterIsNotToldOfOldTrouble() {
+    void aLaterAttemptGetsNoOldFailure() {
         contact.failed("b:1", new DisconnectException("gone"), 0);
         assertThat(contact.verdict(60_000)).isNotNull();
         assertThat(contact.verdict(70_000)).isNull();

@@ -48,7 +48,7 @@ class GroupAssignmentTest {
     }
 
     @Test
-    void aPartitionThatSomebodyHasStaysOrIsGivenBackFirst() {
+    void anOwnedPartitionStaysOrIsGivenBackFirst() {
         Set<TopicPartition> all = new HashSet<>();
         for (int partition = 0; partition < 5; partition++) {
             all.add(new TopicPartition("orders", partition));

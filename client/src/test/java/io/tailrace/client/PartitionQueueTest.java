@@ -50,7 +50,7 @@ final class PartitionQueueTest {
     }
 
     @Test
-    void whatFollowsALostBatchIsWrittenAsSomebodyNew() {
+    void recordsAfterALostBatchAreWrittenAsANewProducer() {
         queue.identify(SOMEBODY);
         add(3);
         next();

@@ -21,7 +21,7 @@ class LogsInMemoryTest {
     private final LogsInMemory<String> logs = new LogsInMemory<>(3, usedAtMs::get);
 
     @Test
-    void aLogGoesOnceNobodyHasUsedItForAWhile() {
+    void anIdleLogLeavesTheMemory() {
         load("a", 0);
         load("b", 10);
 

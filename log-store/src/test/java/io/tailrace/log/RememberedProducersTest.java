@@ -80,7 +80,7 @@ class RememberedProducersTest {
     }
 
     @Test
-    void whoWasForgottenGoesOnAnywhereAlsoAfterARestart() {
+    void aForgottenProducerContinuesAnywhereAlsoAfterARestart() {
         log.producers().expire(Long.MAX_VALUE);
         commit(shard);
         shard.close();

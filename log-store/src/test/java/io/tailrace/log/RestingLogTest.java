@@ -86,7 +86,7 @@ class RestingLogTest {
     }
 
     @Test
-    void answersWhoHasReadAllWithoutComingBack() {
+    void answersAReaderAtTheEndWithoutLoadingTheLog() {
         log.startEpoch(3);
         write(0, 2);
         rest();

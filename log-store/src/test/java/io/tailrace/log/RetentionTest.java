@@ -79,7 +79,7 @@ class RetentionTest {
     }
 
     @Test
-    void aLogThatNobodyUsesIsLoadedForRetentionOnlyIfItsFilesAreOldOrMany() {
+    void anIdleLogIsLoadedForRetentionOnlyIfItsFilesAreOldOrMany() {
         String[] settings = {
             "retention.ms", "1000", "retention.bytes", "2000", TopicSettings.INTERNAL_SEGMENT_BYTES, "250"
         };
@@ -104,7 +104,7 @@ class RetentionTest {
     }
 
     @Test
-    void theFilesOfALogThatNobodyUsesAreLookedAtOnce() {
+    void theFilesOfAnIdleLogAreInspectedOnce() {
         write(log("retention.ms", "1000"), 0);
         shard.close();
         disk.allModifiedMs(500);

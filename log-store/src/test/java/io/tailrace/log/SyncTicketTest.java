@@ -123,7 +123,7 @@ class SyncTicketTest {
     }
 
     @Test
-    void oneFileIsToldFromMore() {
+    void oneFileIsDistinguishedFromSeveral() {
         SyncTicket first = writeToAll();
         assertThat(first.isOneFile()).as("many, and directories").isFalse();
         Logs.sync(shard, first);
@@ -262,7 +262,7 @@ class SyncTicketTest {
     }
 
     @Test
-    void aStartAfterACrashTouchesNoLogThatNobodyUses() {
+    void aStartAfterACrashTouchesNoUnusedLog() {
         Logs.sync(shard, writeToAll());
         long operations = disk.operations();
 

@@ -32,7 +32,7 @@ class TailReadsTest {
     }
 
     @Test
-    void whoFollowsReadsOneHeader() {
+    void aFollowerReadsOneHeader() {
         long before = disk.reads();
         for (int turn = 0; turn < 100; turn++) {
             for (PartitionLog log : logs) {
@@ -47,7 +47,7 @@ class TailReadsTest {
 
     /** Records that are not committed yet are behind the end of what a consumer gets. */
     @Test
-    void whoReadsUpToTheHighWatermarkReadsOneHeader() {
+    void aReadUpToTheHighWatermarkReadsOneHeader() {
         long before = disk.reads();
         for (int turn = 0; turn < 100; turn++) {
             for (PartitionLog log : logs) {

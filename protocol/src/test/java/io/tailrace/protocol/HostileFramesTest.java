@@ -113,7 +113,7 @@ final class HostileFramesTest {
     }
 
     @Test
-    void nestedArraysCostNobodyMoreThanTheReadsAllow() {
+    void nestedArraysCostNoMoreThanTheReadsAllow() {
         // OffsetFetch v8: groups of (empty id, topics of (empty name, no partitions))
         ByteBuffer frame =
                 header(ApiKeys.OFFSET_FETCH, 8, 90_000_000).put(new byte[] {0, (byte) 0x90, 0x4e}); // 9,999 groups

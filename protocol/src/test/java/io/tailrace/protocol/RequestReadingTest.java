@@ -75,7 +75,7 @@ final class RequestReadingTest {
     }
 
     @Test
-    void tellsWhetherTheFrameMustBeKept() {
+    void reportsWhetherTheFrameMustBeKept() {
         for (SampleFrames.Captured captured : SampleFrames.captured()) {
             GuardedReader reader = new GuardedReader(ByteBuffer.wrap(captured.frame()), READS);
             RequestHead head = RequestHead.read(reader);

@@ -125,7 +125,7 @@ final class AdminIT {
     }
 
     @Test
-    void tellsWhereEachPartitionIs() throws Exception {
+    void reportsWhereEachPartitionIs() throws Exception {
         ok("POST", "topics", "{\"name\":\"places\",\"partitions\":2}");
         produce("places", 1, 7);
         assertThat(ok("GET", "topics/places?fresh=true", null)
@@ -250,7 +250,7 @@ final class AdminIT {
     }
 
     @Test
-    void tellsTheClusterAndItsTraffic() throws Exception {
+    void describesTheClusterAndItsTraffic() throws Exception {
         JsonObject cluster = ok("GET", "cluster", null);
         assertThat(cluster.getJsonArray("brokers").getJsonObject(0).getBoolean("controller"))
                 .isTrue();

@@ -191,7 +191,7 @@ class DataProtocolIT {
     }
 
     @Test
-    void refusesTransactionsThatNobodyCouldEnd() throws Exception {
+    void refusesTransactionsThatCouldNeverEnd() throws Exception {
         MemoryRecords transactional =
                 MemoryRecords.withTransactionalRecords(Compression.NONE, 1, (short) 0, 0, record("a"));
 
@@ -203,7 +203,7 @@ class DataProtocolIT {
     }
 
     @Test
-    void tellsUnknownTopicsByTheKindOfTheirName() throws Exception {
+    void reportsUnknownTopicsByTheKindOfTheirName() throws Exception {
         ProduceRequestData byName = produce((short) 1, records("a"));
         byName.topicData().forEach(data -> data.setName("no-such-topic"));
         assertThat(error(produced(12, byName))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -275,7 +275,7 @@ class DataProtocolIT {
     }
 
     @Test
-    void tellsAReaderWhereItsLogLeavesOurs() throws Exception {
+    void returnsWhereAReadersLogDiverges() throws Exception {
         produced(13, produce((short) 1, records("a", "b")));
         FetchRequestData request = fetch(5);
         request.topics().get(0).partitions().get(0).setLastFetchedEpoch(0);
@@ -289,7 +289,7 @@ class DataProtocolIT {
     }
 
     @Test
-    void tellsASessionOnlyWhatIsNew() throws Exception {
+    void returnsOnlyNewsToASession() throws Exception {
         produced(13, produce((short) 1, records("a")));
         FetchResponseData opened = exchange(18, fetch(1).setSessionEpoch(0));
         assertThat(opened.sessionId()).isNotZero();
@@ -358,7 +358,7 @@ class DataProtocolIT {
     }
 
     @Test
-    void tellsWhereALeaderEpochEnds() throws Exception {
+    void returnsWhereALeaderEpochEnds() throws Exception {
         produced(13, produce((short) 1, records("a", "b")));
         for (int version : new int[] {2, 4}) {
             OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData();

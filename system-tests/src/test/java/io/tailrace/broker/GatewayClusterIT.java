@@ -295,7 +295,7 @@ final class GatewayClusterIT {
     }
 
     @Test
-    void everyNodeTellsOfAllNodesAndAllPartitions() throws Exception {
+    void everyNodeListsAllNodesAndAllPartitions() throws Exception {
         create("told", PARTITIONS, 1);
         produce("told", "once");
         for (int node = 1; node <= NODES; node++) {

@@ -184,7 +184,7 @@ final class GatewayCompressionIT {
     }
 
     @Test
-    void itIsAgreedOnOnlyWithWhoOffersIt() throws Exception {
+    void itIsAgreedOnOnlyWithClientsThatOfferIt() throws Exception {
         try (RawSocket offering = greeted(OFFER);
                 RawSocket silent = greeted();
                 RawSocket narrow = greeted("Sec-WebSocket-Extensions: permessage-deflate; server_max_window_bits=9")) {
@@ -275,7 +275,7 @@ final class GatewayCompressionIT {
     }
 
     @Test
-    void whoDidNotAgreeMayNotCompress() throws Exception {
+    void aClientWithoutTheExtensionMayNotCompress() throws Exception {
         try (RawSocket wire = greeted()) {
             wire.send(FINAL | RSV1 | TEXT, packed("{\"type\":\"ping\"}".getBytes(StandardCharsets.US_ASCII)));
 

@@ -81,7 +81,7 @@ final class GatewayHttpIT {
     }
 
     @Test
-    void whatIsNotThereIsToldInTheFormOfTheAddress() throws IOException {
+    void aMissingRouteGetsAnErrorInTheFormOfItsAddress() throws IOException {
         assertThat(ask("GET", "/nowhere").status()).isEqualTo(404);
         assertThat(ask("GET", "/rest/api/producerMsg?message=hello").body())
                 .as("an address of tutorials")
@@ -173,7 +173,7 @@ final class GatewayHttpIT {
     }
 
     @Test
-    void aPageThatIsNotAdmittedIsToldSoOnItsSocket() throws Exception {
+    void aRejectedPageGetsTheReasonOnItsSocket() throws Exception {
         BlockingQueue<String> heard = new LinkedBlockingQueue<>();
         WebSocket socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()

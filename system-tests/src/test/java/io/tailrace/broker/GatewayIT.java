@@ -314,7 +314,7 @@ final class GatewayIT {
     }
 
     @Test
-    void tellsTheGapThatDeletedRecordsLeave() throws Exception {
+    void reportsTheGapThatDeletedRecordsLeave() throws Exception {
         produce("gaps", 0, 20);
         admin.deleteRecords(Map.of(new TopicPartition("gaps", 0), RecordsToDelete.beforeOffset(8)))
                 .all()
@@ -382,7 +382,7 @@ final class GatewayIT {
     }
 
     @Test
-    void eventsTellTheLatestOfEachKeyToWhomThatIsEnough() throws Exception {
+    void eventsCarryOnlyTheLatestOfEachKeyOnRequest() throws Exception {
         create("table", 1);
         StringBuilder batch = new StringBuilder("[");
         for (int i = 0; i < 100; i++) {

@@ -93,7 +93,7 @@ final class GatewayMessagesIT {
     }
 
     @Test
-    void whoSaysGoodbyeIsAnsweredInKind() throws Exception {
+    void aCloseFrameIsAnsweredWithOne() throws Exception {
         try (Socket wire = greeted()) {
             wire.raw().sendClose(4711, "enough").join();
 

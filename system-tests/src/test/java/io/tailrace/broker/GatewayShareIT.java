@@ -108,7 +108,7 @@ class GatewayShareIT {
     }
 
     @Test
-    void aMemberThatCannotBeIsToldWhy() throws Exception {
+    void aRejectedMemberGetsTheReason() throws Exception {
         try (Socket socket = Socket.open(HTTP, URI.create("ws://localhost:" + node.httpPort() + "/v1/socket"))) {
             socket.send("{\"type\":\"hello\"}");
             socket.send("{\"type\":\"share\",\"id\":3,\"topic\":\"nowhere\",\"group\":\"g\"}");

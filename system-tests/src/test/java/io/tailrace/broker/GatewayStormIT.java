@@ -47,7 +47,7 @@ class GatewayStormIT {
     }
 
     @Test
-    void whoComesInAStormIsHeldOrToldWhenToComeAgainAndThenGetsIn() throws Exception {
+    void clientsInAStormAreHeldOrGetARetryTimeAndThenConnect() throws Exception {
         List<CompletableFuture<WebSocket>> storm = new ArrayList<>();
         int places = 3 * Runtime.getRuntime().availableProcessors(); // two at once and one held, on each event loop
         for (int i = 0; i < places + 20; i++) {
@@ -75,7 +75,7 @@ class GatewayStormIT {
     }
 
     @Test
-    void aStoppingNodeTellsEachClientAnotherTimeToComeBack() throws Exception {
+    void aStoppingNodeGivesEachClientAnotherTimeToReconnect() throws Exception {
         List<Socket> sockets = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             CompletableFuture<WebSocket> opened;

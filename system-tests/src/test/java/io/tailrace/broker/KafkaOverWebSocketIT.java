@@ -122,7 +122,7 @@ final class KafkaOverWebSocketIT {
     }
 
     @Test
-    void sendsAwayThoseWhoSpeakText() throws Exception {
+    void closesAConnectionThatSendsText() throws Exception {
         try (WebSocketWire wire = open(node)) {
             wire.socket().sendText("{}", true).join();
             assertThat(wire.closed().get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(1003);
@@ -130,7 +130,7 @@ final class KafkaOverWebSocketIT {
     }
 
     @Test
-    void saysGoodbyeToThoseWhoDo() throws Exception {
+    void answersACloseFrameWithOne() throws Exception {
         try (WebSocketWire wire = open(node)) {
             wire.socket().sendClose(WebSocket.NORMAL_CLOSURE, "").join();
             assertThat(wire.closed().get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(1000);

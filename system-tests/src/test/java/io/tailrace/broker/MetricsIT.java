@@ -83,7 +83,7 @@ final class MetricsIT {
     }
 
     @Test
-    void tellsHowFarAGroupIsBehind() {
+    void reportsTheLagOfAGroup() {
         Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             String scrape = scrape();
             assertThat(value(scrape, "tailrace_group_lag_records{group=\"behind\",partition=\"0\",topic=\"measured\"}"))
@@ -94,7 +94,7 @@ final class MetricsIT {
 
     /** KIP-714. */
     @Test
-    void tellsWhatClientsPush() throws Exception {
+    void reportsWhatClientsPush() throws Exception {
         try (Admin admin = broker.admin()) {
             ConfigResource subscription = new ConfigResource(ConfigResource.Type.CLIENT_METRICS, "sends");
             admin.incrementalAlterConfigs(Map.of(
@@ -170,7 +170,7 @@ final class MetricsIT {
     }
 
     @Test
-    void alertsWatchNothingThatIsNotTold() throws Exception {
+    void alertsUseOnlyReportedMetrics() throws Exception {
         Set<String> watched = new TreeSet<>();
         Matcher names = Pattern.compile("\\b(tailrace|process)_[a-z_]+")
                 .matcher(Files.readString(Golden.REPOSITORY.resolve("conf/prometheus-alerts.yml")));
@@ -182,7 +182,7 @@ final class MetricsIT {
     }
 
     @Test
-    void theDashboardAsksForNothingThatIsNotTold() throws Exception {
+    void theDashboardUsesOnlyReportedMetrics() throws Exception {
         JsonObject dashboard =
                 new JsonObject(Files.readString(Golden.REPOSITORY.resolve("conf/grafana-dashboard.json")));
         Set<String> asked = new TreeSet<>();

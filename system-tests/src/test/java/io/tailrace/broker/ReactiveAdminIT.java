@@ -105,7 +105,7 @@ class ReactiveAdminIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void groupsTellHowFarTheyAreAndGoOnFromWhereTheyAreSent(boolean isClassic) {
+    void groupsReportTheirPositionsAndContinueAfterAReset(boolean isClassic) {
         String topic = name("lagging-" + isClassic);
         String group = name("lagging-" + isClassic);
         broker.topic(topic, 1);

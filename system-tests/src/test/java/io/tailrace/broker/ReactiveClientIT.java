@@ -95,7 +95,7 @@ class ReactiveClientIT {
     }
 
     @Test
-    void nothingIsSentBeforeSomebodySubscribes() {
+    void nothingIsSentBeforeASubscription() {
         TopicPartition partition = fixture.broker().topic("lazy", 1);
         Uni<RecordMetadata> sent = producer().send(new ProducerRecord<>("lazy", "a"));
         assertThat(sent.await().atMost(PATIENCE).offset()).isZero();

@@ -82,7 +82,7 @@ class ReactiveCloseIT {
 
     /** A group waits 45 seconds for a member that has not left. */
     @Test
-    void whoeverClosesInHasteLeavesItsGroupAllTheSame() {
+    void aClientThatClosesAtOnceStillLeavesItsGroup() {
         String topic = topicWithARecord("haste");
         for (int i = 0; i < 10; i++) {
             TailraceClient own = TailraceClient.create(

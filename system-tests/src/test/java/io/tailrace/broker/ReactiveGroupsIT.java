@@ -310,7 +310,7 @@ class ReactiveGroupsIT {
     }
 
     @Test
-    void readingBeginsWhereItIsTold() {
+    void readingBeginsAtTheGivenStart() {
         String topic = name("positions");
         TopicPartition partition = fixture.broker().topic(topic, 1);
         Instant now = Instant.now();

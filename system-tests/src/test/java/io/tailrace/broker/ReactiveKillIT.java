@@ -77,7 +77,7 @@ class ReactiveKillIT {
     private final TreeMap<Long, Map<TopicPartition, Long>> committed = new TreeMap<>();
 
     @Test
-    void nothingIsLostAndOnlyWhatIsNotCommittedIsDoneAgainWhoeverIsKilled() throws Exception {
+    void afterAnyKillNothingIsLostAndOnlyUncommittedWorkIsRepeated() throws Exception {
         long seed = Long.getLong("tailrace.seed", System.nanoTime());
         Random random = new Random(seed);
         port = FreePorts.one();

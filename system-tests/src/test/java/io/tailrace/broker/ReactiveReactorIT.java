@@ -116,7 +116,7 @@ class ReactiveReactorIT {
     }
 
     @Test
-    void aStreamIsReadyWhenItIsToldOfItsPartitionsAndMaySeekThere() {
+    void aStreamIsReadyWhenItHasItsPartitionsAndMaySeekThere() {
         String topic = name("ready");
         fixture.broker().topic(topic, 2);
         write(topic, 1);

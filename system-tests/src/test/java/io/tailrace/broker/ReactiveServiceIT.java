@@ -462,7 +462,7 @@ class ReactiveServiceIT {
     }
 
     @Test
-    void aSerializerThatWaitsHoldsUpNobodyElse() throws Exception {
+    void aBlockingSerializerDelaysNoOtherWork() throws Exception {
         fixture.broker().topic("schemas", 1);
         CountDownLatch answer = new CountDownLatch(1);
         Producer<String, String> slow = fixture.client().producer(new StringSerializer(), (topic, value) -> {

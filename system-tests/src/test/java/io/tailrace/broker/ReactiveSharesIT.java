@@ -127,7 +127,7 @@ class ReactiveSharesIT {
     }
 
     @Test
-    void nothingIsLockedForWhoAsksForNothing() throws Exception {
+    void nothingIsLockedWithoutDemand() throws Exception {
         prepare("r-idlers", "r-idle", 3);
         var idler = take("r-idlers", "r-idle", 0);
         var busy = take("r-idlers", "r-idle", 3).awaitItems(3, PATIENCE);

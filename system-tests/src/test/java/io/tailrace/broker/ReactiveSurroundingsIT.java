@@ -109,7 +109,7 @@ class ReactiveSurroundingsIT {
     }
 
     @Test
-    void healthTellsTheLagAndTheOldestOpenRecord() {
+    void healthReportsTheLagAndTheOldestOpenRecord() {
         fixture.broker().topic("healthy", 1);
         send("healthy", 10);
         AssertSubscriber<Delivery<String, String>> member = fixture.client()
@@ -145,7 +145,7 @@ class ReactiveSurroundingsIT {
     }
 
     @Test
-    void healthSaysWhyNobodyAnswers() {
+    void healthSaysWhyNoBrokerAnswers() {
         TailraceClient lost = TailraceClient.create(fixture.vertx(), ClientOptions.of("localhost:1"));
         ClientHealth health = lost.health().await().atMost(PATIENCE);
         assertThat(health.isReachable()).isFalse();

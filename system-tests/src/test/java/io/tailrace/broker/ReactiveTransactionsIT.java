@@ -215,7 +215,7 @@ class ReactiveTransactionsIT {
 
     /** A service that is killed before its transaction is committed leaves offsets in it, for which members of the group wait. */
     @Test
-    void whoBeginsAnewEndsTheTransactionThatHoldsItsOffsets() {
+    void aNewProducerEndsTheTransactionThatHoldsItsOffsets() {
         String in = name("left-open");
         fixture.broker().topic(in, 1);
         producer().inTransaction(tx -> send(tx, in, 2)).await().atMost(PATIENCE);

@@ -198,7 +198,7 @@ class RefusalsIT {
     }
 
     @Test
-    void tellsThatATransactionDoesNotKnowOfOffsetsSoThatItCanBeAborted() throws Exception {
+    void reportsThatATransactionLacksItsOffsetsSoThatItCanBeAborted() throws Exception {
         TxnOffsetCommitRequestData request = offset("knows-of-nothing", init("knows-of-nothing"));
 
         assertThat(committed(4, request)).isEqualTo(Errors.TRANSACTION_ABORTABLE);

@@ -96,7 +96,7 @@ class ShareMeasuresIT {
     }
 
     @Test
-    void oneHeldRecordStopsNobody() throws Exception {
+    void oneHeldRecordStopsNoOtherConsumer() throws Exception {
         String topic = AnyBroker.name("behind-one");
         broker.topic(topic, 1);
         try (KafkaProducer<String, String> producer = broker.textProducer()) {

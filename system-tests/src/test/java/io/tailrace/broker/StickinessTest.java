@@ -20,14 +20,14 @@ class StickinessTest {
     }
 
     @Test
-    void findsAPartitionThatMovesBetweenTwoWhoStay() {
+    void findsAPartitionThatMovesBetweenTwoRemainingMembers() {
         assertThat(Stickiness.needlessMoves(
                         Map.of("a", share(0, 1), "b", share(2, 3)), Map.of("a", share(0, 2), "b", share(1, 3))))
                 .containsExactlyInAnyOrder("t-1 went from a to b", "t-2 went from b to a");
     }
 
     @Test
-    void letsPartitionsGoToWhoCameAndFromWhoIsGone() {
+    void allowsMovesToNewMembersAndFromDepartedOnes() {
         assertThat(Stickiness.needlessMoves(
                         Map.of("a", share(0, 1), "gone", share(2)), Map.of("a", share(0, 2), "came", share(1))))
                 .isEmpty();

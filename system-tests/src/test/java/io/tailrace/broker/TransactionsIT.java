@@ -156,7 +156,7 @@ class TransactionsIT {
     }
 
     @Test
-    void aTransactionThatNobodyEndsIsAbortedWhenItsTimeIsOver() throws Exception {
+    void anAbandonedTransactionIsAbortedAtItsTimeout() throws Exception {
         TopicPartition partition = broker.topic("abandoned", 1);
         try (KafkaProducer<byte[], byte[]> gone = transactional("abandoned", "transaction.timeout.ms", "1000");
                 KafkaProducer<byte[], byte[]> plain = broker.producer()) {

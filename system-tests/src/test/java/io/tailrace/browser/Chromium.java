@@ -229,13 +229,16 @@ final class Chromium implements AutoCloseable {
                 .toList();
     }
 
-    /** By day and by night. */
+    /** Shows the page in light, then in dark colours. With {@code -Dtailrace.pictures=true} it saves both; no test reads them. */
     void picture(String name) {
         try {
             Files.createDirectories(PICTURES);
             for (String scheme : List.of("light", "dark")) {
                 scheme(scheme);
-                Files.write(PICTURES.resolve(name + "-" + scheme + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+                if (Boolean.getBoolean("tailrace.pictures")) {
+                    Files.write(
+                            PICTURES.resolve(name + "-" + scheme + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+                }
             }
         } catch (IOException e) {
             throw new AssertionError(e);

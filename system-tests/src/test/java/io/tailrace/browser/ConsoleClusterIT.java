@@ -125,7 +125,7 @@ final class ConsoleClusterIT {
     }
 
     @Test
-    void movesAPartitionAndTellsWhatWaitsForANodeThatIsAway() throws Exception {
+    void movesAPartitionAndShowsWhatWaitsForAnAbsentNode() throws Exception {
         browser.open(console() + "topics/spread/partitions");
         browser.until("the leaders", () -> leaders(browser).equals(List.of("1", "2", "3")));
         browser.named("button", "More").click();

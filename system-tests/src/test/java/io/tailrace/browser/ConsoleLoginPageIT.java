@@ -118,7 +118,7 @@ final class ConsoleLoginPageIT {
     }
 
     @Test
-    void logsInByTheBrowsersRedirectAndShowsTheAuditToThoseWhoMayReadIt() {
+    void logsInByTheBrowsersRedirectAndShowsTheAuditToPermittedUsers() {
         issuer.says(claims -> claims.setStringListClaim("groups", "admins"));
         browser.open(node.web() + "#/access/audit");
         logIn("mira");

@@ -222,7 +222,7 @@ final class ConsolePagesIT {
     }
 
     @Test
-    void whoComesBackIsWhereTheyWere() {
+    void goingBackRestoresTheScrollPosition() {
         open("/settings");
         browser.named("summary", "advertised.listeners");
         browser.run("scrollTo(0, 600)");
@@ -252,7 +252,7 @@ final class ConsolePagesIT {
     }
 
     @Test
-    void showsWhoReadsATopicAndWhichGroupIsFurthestBehind() {
+    void showsTheGroupsOfATopicAndWhichIsFurthestBehind() {
         open("/topics/orders/consumers");
         browser.until("both groups, the later one first", () -> text("tbody").matches("(?s)billing.*6.*shipping.*1.*"));
         open("/groups?sort=lag&descending=true");

@@ -133,7 +133,7 @@ final class ConsoleRecordsIT {
     }
 
     @Test
-    void whatAPageGetsWrongIsToldAtOnce() {
+    void aMistakeOfAPageIsReportedAtOnce() {
         topic("mistaken", record("mistaken", "k", "{}"));
         open("/topics/mistaken");
         assertThat((List<?>) browser.later(MISTAKES)).isEmpty();

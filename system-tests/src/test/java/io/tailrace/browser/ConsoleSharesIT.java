@@ -38,7 +38,7 @@ final class ConsoleSharesIT {
     static Path dir;
 
     @Test
-    void showsWhoHasWhatAndSendsDeadLettersAgain() throws Exception {
+    void showsTheRecordsOfEachMemberAndSendsDeadLettersAgain() throws Exception {
         try (BrokerFixture node = BrokerFixture.start(dir, "group.share.max.record.lock.duration.ms", "3600000");
                 Chromium browser = new Chromium()) {
             node.topic("mails", 1);
@@ -60,7 +60,7 @@ final class ConsoleSharesIT {
                 browser.named("a", GROUP).click();
                 browser.until("who has the others", () -> browser.shows("postbox"));
                 browser.until("what was rejected", () -> browser.shows("mira-4"));
-                isForEverybody(browser);
+                isAccessible(browser);
 
                 browser.find("[data-id='0/0'] button").click();
                 browser.until("that it is sent", () -> browser.shows("Sent to mails, partition 0"));
@@ -96,7 +96,7 @@ final class ConsoleSharesIT {
         browser.until("that it is nowhere", () -> browser.shows("Nothing committed yet"));
     }
 
-    private static void isForEverybody(Chromium browser) {
+    private static void isAccessible(Chromium browser) {
         browser.picture("shares");
         browser.run("document.querySelector('[data-id=\"0/0\"]').scrollIntoView({ block: 'center' })");
         assertThat(browser.run("return Math.abs(document.querySelector('.side').getBoundingClientRect().top) < 1"))

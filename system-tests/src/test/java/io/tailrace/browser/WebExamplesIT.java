@@ -63,7 +63,7 @@ final class WebExamplesIT {
     }
 
     @Test
-    void chatShowsTheOwnChannelsAndWhoIsThere() throws Exception {
+    void chatShowsTheOwnChannelsAndTheirMembers() throws Exception {
         String address = serve("chat");
         browser.open(address);
         browser.named("button", "Ann").click();

@@ -35,15 +35,15 @@ record PartitionListeners(
     Membership listen(Membership membership, Steering steering) {
         Set<TopicPartition> before = new HashSet<>();
         return membership.steeredBy(steering).onPartitions(now -> {
-            tell(revoked, before, now, steering);
-            tell(assigned, now, before, steering);
+            callListener(revoked, before, now, steering);
+            callListener(assigned, now, before, steering);
             before.clear();
             before.addAll(now);
         });
     }
 
     /** Of those partitions that only the first set has. */
-    private static void tell(
+    private static void callListener(
             List<Consumer<Collection<ReceiverPartition>>> listeners,
             Set<TopicPartition> some,
             Set<TopicPartition> others,

@@ -43,7 +43,7 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
      * @param terms what is known of the transaction that the batches are part of, or end; with the guard from {@link BeginVerification}, if the coordinator has
      *     confirmed the transaction since
      * @param overtakes whether a batch of the same producer that should come before was refused on its way here
-     * @param facts what was found in the one batch; null if nobody has read it
+     * @param facts what was found in the one batch; null if it has not been read
      */
     public record Part(
             PartitionKey partition,

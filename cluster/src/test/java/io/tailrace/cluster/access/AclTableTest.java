@@ -127,7 +127,7 @@ class AclTableTest {
     }
 
     @Test
-    void everybodyAndEverywhereAndEverything() {
+    void wildcardsMatchEveryUserHostAndResource() {
         Acl open = new Acl(
                 ResourceType.TOPIC,
                 PatternType.LITERAL,
@@ -177,7 +177,7 @@ class AclTableTest {
 
     /** Against trying every name: those of the rules are shorter, so there is one that only the last rule of a prefix is about. */
     @Test
-    void tellsWhetherThereIsANameThatAnOperationIsAllowedOn() {
+    void findsWhetherAnOperationIsAllowedOnAnyName() {
         Random random = new Random(11);
         List<String> names = allNames(5);
         for (int round = 0; round < 2_000; round++) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class AddressesTest {
 
     @Test
-    void everyClusteredAddressTellsItsNode() {
+    void everyClusteredAddressNamesItsNode() {
         assertThat(List.of(
                         Addresses.controller(12),
                         Addresses.gateway(12),

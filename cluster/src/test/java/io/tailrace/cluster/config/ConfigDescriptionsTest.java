@@ -28,7 +28,7 @@ class ConfigDescriptionsTest {
     private static final ConfigLayers PLAIN = ConfigLayers.ofStatics(BROKER, Map.of("log.retention.hours", "100"));
 
     @Test
-    void tellsEveryKeyOfATopicWhetherSetOrNot() {
+    void listsEveryKeyOfATopicWhetherSetOrNot() {
         assertThat(ConfigDescriptions.topic(PLAIN, Map.of()))
                 .hasSameSizeAs(TopicConfigs.SCHEMA.publicKeys())
                 .allSatisfy(config -> assertThat(config.documentation()).isNotEmpty())
@@ -36,13 +36,13 @@ class ConfigDescriptionsTest {
     }
 
     @Test
-    void tellsAKeyForTestsOnlyToWhomSetsIt() {
+    void returnsAKeyForTestsOnlyWhereItIsSet() {
         assertThat(topic(PLAIN, Map.of("internal.segment.bytes", "1000"), "internal.segment.bytes"))
                 .isEqualTo("internal.segment.bytes=1000 TOPIC [internal.segment.bytes=1000 TOPIC]");
     }
 
     @Test
-    void tellsWhatOnlyTailraceHasWhereItIsSet() {
+    void listsTailracesOwnKeysWhereTheyAreSet() {
         assertThat(ConfigDescriptions.topic(PLAIN, Map.of("records.check.enable", "false", "replication.factor", "3")))
                 .extracting(DescribedConfig::name)
                 .contains("records.check.enable", "replication.factor");
@@ -83,7 +83,7 @@ class ConfigDescriptionsTest {
     }
 
     @Test
-    void tellsWhatTakesARestart() {
+    void marksKeysThatNeedARestart() {
         assertThat(find(ConfigDescriptions.broker(NODE), "node.id").readOnly()).isTrue();
         assertThat(find(ConfigDescriptions.broker(NODE), "log.retention.hours").readOnly())
                 .isTrue();
@@ -95,7 +95,7 @@ class ConfigDescriptionsTest {
     }
 
     @Test
-    void tellsWhatOnlyKafkaHasIfItIsSetAndHidesWhatNobodyKnows() {
+    void listsKafkasOwnKeysIfSetAndHidesUnknownOnes() {
         ConfigLayers node = new ConfigLayers(
                 BROKER, Map.of("num.io.threads", "16", "foo", "1", "node.id", "1"), Map.of(), Map.of());
 
@@ -111,7 +111,7 @@ class ConfigDescriptionsTest {
     }
 
     @Test
-    void neverTellsASecret() {
+    void neverReturnsASecret() {
         ConfigLayers node = ConfigLayers.ofStatics(BROKER, Map.of("ssl.key.password", "hunter2"));
         DescribedConfig config = find(ConfigDescriptions.broker(node), "ssl.key.password");
         assertThat(config.sensitive()).isTrue();

@@ -97,7 +97,7 @@ class ControllerTest {
     }
 
     @Test
-    void refusesEverybodyWhoWaitsWhenItLosesTheLog() {
+    void rejectsAllWaitingRequestsWhenItLosesTheLog() {
         long first = harness.submit(create(topic("a", 1, 1)));
         long second = harness.submit(create(topic("b", 1, 1)));
         harness.step(new LeadershipChanged(2, 2));

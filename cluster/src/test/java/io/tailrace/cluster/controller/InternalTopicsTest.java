@@ -136,7 +136,7 @@ class InternalTopicsTest {
     }
 
     @Test
-    void anOldTopicGetsTheSafeguardsThatNobodySetOtherwise() {
+    void anOldTopicGetsTheSafeguardsUnlessTheyWereSetOtherwise() {
         harness.withNodes("a", "a");
         harness.created("t", 2, 3);
         harness.ask(new AlterConfigs(

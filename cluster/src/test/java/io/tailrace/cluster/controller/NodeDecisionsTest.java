@@ -187,7 +187,7 @@ class NodeDecisionsTest {
     }
 
     @Test
-    void tellsANodeThatWasUnregisteredAtItsHeartbeat() {
+    void anUnregisteredNodeLearnsItAtItsHeartbeat() {
         harness.withNodes("a");
         long epoch = Optional.ofNullable(harness.published().brokers().get(2))
                 .orElseThrow()
@@ -224,7 +224,7 @@ class NodeDecisionsTest {
     }
 
     @Test
-    void electsAReplicaOutOfSyncOnlyWhenToldTo() {
+    void electsAReplicaOutOfSyncOnlyOnRequest() {
         harness.withNodes("a");
         harness.created("t", 1, 2);
         int other = 3 - partition().leader();

@@ -50,7 +50,7 @@ class ReassignmentTest {
     }
 
     @Test
-    void oneThatAddsNobodyWaitsUntilAllThatStayAreInSync() {
+    void aMoveThatAddsNoReplicaWaitsUntilTheRemainingOnesAreInSync() {
         harness.place(2, 2, 3, 1);
         inSync(2, 1);
 
@@ -78,7 +78,7 @@ class ReassignmentTest {
     }
 
     @Test
-    void oneInThePlaceOfAnotherKeepsWhomThatOneBroughtInSync() {
+    void aReplacingMoveKeepsTheReplicasThatTheFirstBroughtInSync() {
         harness.place(2, 2, 3);
         reassign(2, 3, 1);
         inSync(2, 1);
@@ -93,7 +93,7 @@ class ReassignmentTest {
     }
 
     @Test
-    void oneInThePlaceOfAnotherLetsGoWhomNobodyTrusts() {
+    void aReplacingMoveDropsUntrustedReplicas() {
         harness.place(2, 2, 3);
         reassign(2, 3, 1);
 
@@ -130,7 +130,7 @@ class ReassignmentTest {
 
     /** Kafka would take node 1 out at once, and leave what was committed to node 2 alone. */
     @Test
-    void aCancelKeepsWhomTheMoveBroughtInSyncUntilThoseBeforeAre() {
+    void aCancelKeepsNewInSyncReplicasUntilTheOriginalOnesAreInSync() {
         harness.place(2, 2, 3);
         reassign(2, 3, 1);
         inSync(2, 1);

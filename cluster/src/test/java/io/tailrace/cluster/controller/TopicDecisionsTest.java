@@ -207,7 +207,7 @@ class TopicDecisionsTest {
     }
 
     @Test
-    void refusesToDeleteWhatItCannotFindOrIsToldTwice() {
+    void refusesToDeleteAnUnknownOrRepeatedTopic() {
         Uuid id = harness.created("a", 1, 1);
         var reply = (TopicsDeleted) harness.ask(new DeleteTopics(List.of(
                 TopicRef.named("x"),

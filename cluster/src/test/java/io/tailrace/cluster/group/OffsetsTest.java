@@ -79,7 +79,7 @@ final class OffsetsTest {
     }
 
     @Test
-    void tellsAnUnknownGroupApartByVersion() {
+    void reportsAnUnknownGroupAccordingToTheVersion() {
         Commit old = new Commit("other", "m", null, 3, (short) 8, -1, -1, (short) -1, List.of(offset(1, "")));
         Commit now = new Commit("other", "m", null, 3, (short) 9, -1, -1, (short) -1, List.of(offset(1, "")));
         assertThat(harness.ask(old, Committed.class).errors()).containsExactly(Errors.ILLEGAL_GENERATION);

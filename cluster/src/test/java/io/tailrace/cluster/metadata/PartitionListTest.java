@@ -13,7 +13,7 @@ class PartitionListTest {
 
     /** Lists of up to three chunks and a half, changed and grown; each version stays what it was. */
     @Test
-    void behavesAsAnArrayListAndTellsWhatDiffers() {
+    void behavesAsAnArrayListAndReportsWhatDiffers() {
         Random random = new Random(5);
         List<PartitionImage> model = new ArrayList<>();
         List<PartitionImage> list = List.of();

@@ -75,7 +75,7 @@ class PersistentMapTest {
     }
 
     @Test
-    void tellsWhatDiffersFromAnyOlderVersion() {
+    void reportsWhatDiffersFromAnyOlderVersion() {
         for (int hashes : new int[] {1, 3, 40, 1 << 20}) {
             Random random = new Random(hashes);
             List<PersistentMap<Key, Integer>> versions = new ArrayList<>();

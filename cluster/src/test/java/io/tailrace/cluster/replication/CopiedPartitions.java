@@ -273,14 +273,14 @@ final class CopiedPartitions {
         }
         CopySession.Unanswered unanswered = follower.session.ended(outcome, nowMs);
         if (unanswered != CopySession.Unanswered.KEPT) {
-            tellAgain(followerId, follower, unanswered == CopySession.Unanswered.FAILED);
+            sendAgain(followerId, follower, unanswered == CopySession.Unanswered.FAILED);
         }
         if (outcome == CopySession.Outcome.UNKNOWN && unanswered == CopySession.Unanswered.RECALLED) {
             fetch(followerId, fate);
         }
     }
 
-    private void tellAgain(int followerId, Follower follower, boolean isFailure) {
+    private void sendAgain(int followerId, Follower follower, boolean isFailure) {
         for (int partition = 0; partition < partitions.size(); partition++) {
             FetchPosition asked = follower.copies.get(partition).follower.asked();
             if (asked != null) {

@@ -82,7 +82,7 @@ class CopySessionTest {
     }
 
     @Test
-    void tellsWhatChangedAlone() {
+    void sendsOnlyWhatChanged() {
         CopiedPartitions cluster = new CopiedPartitions(true, 1_000, List.of(2));
         cluster.fetch(2, Fate.ARRIVES);
         assertThat(cluster.told()).isEqualTo(1_000);

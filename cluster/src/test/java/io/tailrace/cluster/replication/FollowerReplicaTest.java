@@ -157,7 +157,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void tellsWhenATruncationTakesSomethingCommitted() {
+    void reportsATruncationOfCommittedRecords() {
         log.has(4, 0, 10);
         highWatermark.advanceTo(9);
         follow();
@@ -195,7 +195,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void tellsWhenBeginningAnewTakesSomethingCommitted() {
+    void reportsARestartThatDropsCommittedRecords() {
         log.has(1, 0, 10);
         highWatermark.advanceTo(9);
         follow();

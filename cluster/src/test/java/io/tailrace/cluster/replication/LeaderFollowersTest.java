@@ -53,7 +53,7 @@ class LeaderFollowersTest {
     }
 
     @Test
-    void countsNobodyWhoHasNotFetchedInThisEpoch() {
+    void countsNoFollowerThatHasNotFetchedInThisEpoch() {
         elect(0, List.of(1, 2), 10);
 
         assertThat(leader.highWatermark()).isZero();
@@ -153,7 +153,7 @@ class LeaderFollowersTest {
     }
 
     @Test
-    void waitsForNobodyDeadToDelete() {
+    void aDeletionWaitsForNoDeadFollower() {
         elect(0, List.of(1, 2), 10);
         fetchDeleted(2, 10, 7);
         step(new ReplicasChanged<>(set(0, List.of(1, 2), Map.of(1, 10L, 2, 20L))));

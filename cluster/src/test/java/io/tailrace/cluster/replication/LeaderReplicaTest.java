@@ -118,7 +118,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void tellsWaitersWhenInSyncReplicasShrinkBelowTheMinimum() {
+    void answersWaitingAppendsWhenInSyncReplicasShrinkBelowTheMinimum() {
         elect(0, List.of(1, 2), 2, 0);
         step(new Staged<>("all", ALL, 3));
         step(new Staged<>("one", ONE, 4));

@@ -112,7 +112,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void closesWhatNobodyUsesIfNoOtherNodeHasIt() {
+    void closesAnUnusedLogIfNoOtherNodeHasIt() {
         image(partition(1, 0, List.of(1)));
         step(new Wanted(T, true));
 
@@ -207,7 +207,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void standsByWhileNobodyLeads() {
+    void standsByWhileThereIsNoLeader() {
         lead(0);
 
         assertThat(image(partition(PartitionImage.NO_LEADER, 1, ALL))).containsExactly(update(), new StandBy(T));
@@ -380,7 +380,7 @@ class ReplicaRolesTest {
     }
 
     @Test
-    void keepsACorruptLogWhileItLeadsOrNobodyDoes() {
+    void keepsACorruptLogWhileItLeadsOrThereIsNoLeader() {
         image(partition(2, 0, List.of(2, 3)), ALL);
         corrupt.add(T);
 

@@ -39,7 +39,7 @@ class SharePartitionTest {
     }
 
     @Test
-    void oneSlowRecordHoldsUpNobody() {
+    void oneSlowRecordDelaysNoOther() {
         assertThat(acquire("slow", 1, true, 0)).containsExactly(new AcquiredRecords(0, 0, 1));
         for (int i = 0; i < 1_000; i++) {
             AcquiredRecords next = acquire("quick", 100, true, 0).get(0);

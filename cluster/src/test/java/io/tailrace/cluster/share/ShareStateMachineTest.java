@@ -109,7 +109,7 @@ class ShareStateMachineTest {
     }
 
     @Test
-    void nobodyReadsOrWritesWhatIsDeleted() {
+    void deletedStateCannotBeReadOrWritten() {
         ask(new ShareStateRequest.Initialise(KEY, 5, 0));
         ask(new ShareStateRequest.Delete(KEY));
         assertThat(ask(new ShareStateRequest.Read(KEY, 1)).error()).isEqualTo(Errors.INVALID_REQUEST);

@@ -22,7 +22,7 @@ final class OwnEpochTest {
     private TransactionHarness harness = new TransactionHarness();
 
     @Test
-    void theAnswerTellsTheEpochOfTheNextTransaction() {
+    void theAnswerHasTheEpochOfTheNextTransaction() {
         Begun producer = harness.begin();
         assertThat(harness.add(producer, FIRST, OWN_EPOCH)).isEqualTo(Errors.NONE);
         Ended ended = harness.end(producer, true, OWN_EPOCH);
@@ -47,7 +47,7 @@ final class OwnEpochTest {
 
     /** The next transaction begins as soon as the last one has ended, without another request. */
     @Test
-    void whoeverBeginsWhileTheLastTransactionEndsWaits() {
+    void aTransactionWaitsWhileTheLastOneEnds() {
         Begun producer = harness.begin();
         harness.add(producer, FIRST, OWN_EPOCH);
         Begun next = next(harness.end(producer, true, OWN_EPOCH));
@@ -61,7 +61,7 @@ final class OwnEpochTest {
     }
 
     @Test
-    void whoeverEndsTwiceHearsTheSameTwiceAlsoFromAnotherCoordinator() {
+    void aRepeatedEndGetsTheSameAnswerFromAnotherCoordinatorToo() {
         Begun producer = harness.begin();
         harness.add(producer, FIRST, OWN_EPOCH);
         Ended ended = harness.end(producer, true, OWN_EPOCH);
@@ -107,7 +107,7 @@ final class OwnEpochTest {
     }
 
     @Test
-    void whoeverCommitsNothingTwiceIsTold() {
+    void aSecondCommitOfNothingGetsAnError() {
         Begun producer = harness.begin();
         assertThat(harness.end(producer, true, OWN_EPOCH).error()).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
         assertThat(harness.end(producer, true, OWN_EPOCH).error()).isEqualTo(Errors.INVALID_TXN_STATE);

@@ -36,7 +36,7 @@ final class StaleRequestFilterTest {
     }
 
     @Test
-    void aLateRequestOpensNoTransactionThatNobodyEnds() {
+    void aLateRequestOpensNoTransactionThatNeverEnds() {
         Begun producer = harness.begin();
         add(producer, 1);
         end(producer, 1);

@@ -45,7 +45,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void tellsNobodyOfTheEndBeforeItIsDurable() {
+    void announcesNoEndBeforeItIsDurable() {
         Begun producer = begin();
         add(producer, FIRST);
         long taker = harness.send(new TransactionRequest.TakeEnding(Set.of()));
@@ -73,7 +73,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void thatThePartitionsKnowIsWrittenAtOnceIfSomebodyAsks() {
+    void theCompletionIsWrittenAtOnceIfARequestWaits() {
         commit(FIRST);
         int before = harness.writes();
         harness.send(TransactionHarness.toldOf(harness.take().transactions().get(0)));
@@ -93,7 +93,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void anIdWhosePartitionsAreBeingToldIsBusy() {
+    void anIdIsBusyWhileItsMarkersAreWritten() {
         Begun producer = commit(FIRST);
         assertThat(add(producer, SECOND)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
         assertThat(end(producer, true)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
@@ -102,7 +102,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void whoeverEndsTwiceHearsTheSameTwice() {
+    void aRepeatedEndGetsTheSameAnswer() {
         Begun producer = begin();
         add(producer, FIRST);
         end(producer, false);
@@ -197,7 +197,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void theNextCoordinatorTellsThePartitionsThatTheLastOneDidNot() {
+    void theNextCoordinatorWritesTheMarkersThatTheLastOneDidNot() {
         commit(FIRST);
         TransactionHarness next = harness.successor();
         assertThat(next.ask(new TransactionRequest.TakeEnding(Set.of()), Ending.class)
@@ -229,7 +229,7 @@ final class TransactionMachineTest {
     }
 
     @Test
-    void forgetsIdsThatNobodyUses() {
+    void forgetsUnusedIds() {
         Begun producer = begin();
         harness.advance(RULES.idExpirationMs() - RULES.expiryCheckMs());
         assertThat(harness.ask(new TransactionRequest.ListAll(), Found.class).transactions())

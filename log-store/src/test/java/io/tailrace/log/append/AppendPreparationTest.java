@@ -89,7 +89,7 @@ class AppendPreparationTest {
 
     @ParameterizedTest
     @EnumSource(CompressionType.class)
-    void tellsWhichRecordsOfACompactedTopicLackAKey(CompressionType codec) {
+    void namesRecordsOfACompactedTopicThatLackAKey(CompressionType codec) {
         ByteBuffer bytes = Batches.direct(Batches.plain(
                 codec,
                 Batches.record(TIMESTAMP, "a", "1"),
@@ -103,7 +103,7 @@ class AppendPreparationTest {
     }
 
     @Test
-    void tellsWhichRecordsAreTooFarInTheFuture() {
+    void namesRecordsThatAreTooFarInTheFuture() {
         ByteBuffer bytes = Batches.plain(
                 CompressionType.ZSTD,
                 Batches.record(NOW, "a", "1"),
@@ -117,7 +117,7 @@ class AppendPreparationTest {
     }
 
     @Test
-    void tellsWhichRecordsAreTooOld() {
+    void namesRecordsThatAreTooOld() {
         ByteBuffer bytes = Batches.plain(
                 CompressionType.NONE, Batches.record(NOW - 11, "a", "1"), Batches.record(NOW - 10, "b", "2"));
 

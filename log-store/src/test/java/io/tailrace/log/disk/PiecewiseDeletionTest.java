@@ -40,7 +40,7 @@ class PiecewiseDeletionTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void whoNoLongerWantsItStopsItWithinAFile() throws IOException {
+    void aCancelledDeletionStopsWithinAFile() throws IOException {
         Path large = file(folder, "large", LARGE);
         Path next = file(folder, "next", 10);
         AtomicInteger asked = new AtomicInteger();
@@ -55,7 +55,7 @@ class PiecewiseDeletionTest {
 
     @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
-    void whoReadsAFileReadsItToItsEnd() throws IOException {
+    void aReaderCanReadADeletedFileToItsEnd() throws IOException {
         Path large = file(folder, "large", LARGE);
         try (DiskFile reader = disk.open(large, OpenMode.READ)) {
 

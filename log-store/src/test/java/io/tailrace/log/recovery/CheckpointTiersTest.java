@@ -23,7 +23,7 @@ class CheckpointTiersTest {
     private long written;
 
     @Test
-    void whatIsOnDiskTellsTheNewestOfEachPartition() {
+    void theFilesYieldTheNewestEntryOfEachPartition() {
         Random random = new Random(5);
         for (int step = 0; step < 5_000; step++) {
             int some = random.nextInt(20) == 0 ? random.nextInt(60) : 1;

@@ -24,12 +24,12 @@ class ShardCheckpointTest {
     private final ShardCheckpoint checkpoint = new ShardCheckpoint(99, List.of(entry));
 
     @Test
-    void tellsWhatWasWritten() {
+    void returnsWhatWasWritten() {
         assertThat(ShardCheckpoint.decode(checkpoint.encode())).contains(checkpoint);
     }
 
     @Test
-    void anOlderOneDoesNotTellWhichProducersWereForgotten() {
+    void anOlderOneDoesNotRecordWhichProducersWereForgotten() {
         byte[] now = checkpoint.encode();
         ByteBuffer before = ByteBuffer.allocate(now.length - Long.BYTES);
         before.put(now, 0, FORGOTTEN_AT).put(now, FORGOTTEN_AT + Long.BYTES, now.length - FORGOTTEN_AT - Long.BYTES);
@@ -49,7 +49,7 @@ class ShardCheckpointTest {
     }
 
     @Test
-    void oneThatIsTornTellsNothing() {
+    void aTornOneYieldsNothing() {
         byte[] content = checkpoint.encode();
         content[20] ^= 1;
 

@@ -109,7 +109,7 @@ class LogScrubTest {
     }
 
     @Test
-    void batchesLargerThanAChunkAreReadThroughAndTheDamageIsToldByTheBatch() {
+    void batchesLargerThanAChunkAreReadThroughAndDamageIsReportedByBatch() {
         PartitionLog unused = log(1_000_000, 6, 700_000);
         long[] segments = segments();
         assertThat(scrub()).isEmpty();

@@ -18,7 +18,7 @@ import org.xerial.snappy.SnappyOutputStream;
 class SnappyBlocksTest {
 
     @Test
-    void tellsWhatBlocksUnpackTo() throws IOException {
+    void returnsTheUnpackedSizeOfBlocks() throws IOException {
         byte[] zeros = new byte[100_000];
 
         assertThat(largest(Snappy.compress(zeros))).isEqualTo(100_000);

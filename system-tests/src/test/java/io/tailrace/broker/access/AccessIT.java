@@ -258,7 +258,7 @@ class AccessIT {
 
     /** An idempotent producer, as all are by default: whether it may be one is asked before there is a topic of its own. */
     @Test
-    void whoMayCreateAndWriteMakesAFirstTopicByWriting() throws Exception {
+    void aUserThatMayCreateAndWriteMakesAFirstTopicByWriting() throws Exception {
         user("dora", "explorer");
         allow("dora", ResourceType.TOPIC, PatternType.PREFIXED, "maps-", AclOperation.WRITE);
         allow("dora", ResourceType.TOPIC, PatternType.PREFIXED, "maps-", AclOperation.CREATE);
@@ -267,7 +267,7 @@ class AccessIT {
 
     /** librdkafka asks before it looks for topics, and gives up for good if it is refused. */
     @Test
-    void whoMayWriteGetsAProducerIdBeforeThereIsATopic() throws Exception {
+    void aUserThatMayWriteGetsAProducerIdBeforeThereIsATopic() throws Exception {
         allow("carol", ResourceType.TOPIC, PatternType.PREFIXED, "firsts-", AclOperation.WRITE);
         try (RawClient carol = handshaken(1)) {
             byte[] password = "\0carol\0cabbage".getBytes(UTF_8);
@@ -282,7 +282,7 @@ class AccessIT {
 
     /** At once, not when max.block.ms is over. */
     @Test
-    void whoMayNotCreateATopicIsToldSo() throws Exception {
+    void aUserThatMayNotCreateATopicGetsAnError() throws Exception {
         user("swiper", "fox");
         allow("swiper", ResourceType.TOPIC, PatternType.PREFIXED, "maps-", AclOperation.WRITE);
         Map<String, Object> swiper = sasl("SASL_SSL", "SCRAM-SHA-256", "swiper", "fox");
@@ -368,7 +368,7 @@ class AccessIT {
     }
 
     @Test
-    void aCertificateNamesWhoItIsOf() throws Exception {
+    void aCertificateNamesItsUser() throws Exception {
         broker.topic("by-certificate", 1);
         Map<String, Object> config = new HashMap<>();
         config.put("bootstrap.servers", broker.address("SSL"));

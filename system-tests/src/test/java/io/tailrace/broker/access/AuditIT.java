@@ -116,7 +116,7 @@ class AuditIT {
     }
 
     @Test
-    void tellsEachChangeAndEachRefusalWithoutAPassword() throws Exception {
+    void recordsEachChangeAndEachRefusalWithoutAPassword() throws Exception {
         admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1).configs(Map.of("retention.ms", "1000000"))))
                 .all()
                 .get();

@@ -74,7 +74,7 @@ class DelegationTokensIT {
     }
 
     @Test
-    void whoeverHasATokenActsForItsOwnerUntilItExpires() throws Exception {
+    void aTokenActsForItsOwnerUntilItExpires() throws Exception {
         try (Admin alice = login("alice", "alice's password", "")) {
             DelegationToken token =
                     alice.createDelegationToken().delegationToken().get();

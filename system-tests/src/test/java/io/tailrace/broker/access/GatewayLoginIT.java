@@ -102,7 +102,7 @@ class GatewayLoginIT {
     }
 
     @Test
-    void whoDoesNotLogInSeesNothing() throws Exception {
+    void aClientWithoutALoginSeesNothing() throws Exception {
         HttpResponse<String> refused = get("/");
         assertThat(refused.statusCode()).isEqualTo(401);
         assertThat(refused.headers().firstValue("www-authenticate"))
@@ -244,7 +244,7 @@ class GatewayLoginIT {
     }
 
     @Test
-    void webSocketsOpenForThoseWhoLogIn() throws Exception {
+    void webSocketsOpenForClientsThatLogIn() throws Exception {
         URI address = URI.create("ws://127.0.0.1:" + broker.httpPort() + "/v1/socket");
         assertThatThrownBy(() -> HTTP.newWebSocketBuilder()
                         .buildAsync(address, new WebSocket.Listener() {})

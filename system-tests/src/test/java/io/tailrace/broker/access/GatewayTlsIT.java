@@ -137,7 +137,7 @@ final class GatewayTlsIT {
     }
 
     @Test
-    void aCertificateSaysWhoTheVisitorIs() throws Exception {
+    void aCertificateIdentifiesTheVisitor() throws Exception {
         KeyStore bob = KeyStore.getInstance(dir.resolve("bob.p12").toFile(), Certificates.PASSWORD.toCharArray());
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(bob, Certificates.PASSWORD.toCharArray());
@@ -187,7 +187,7 @@ final class GatewayTlsIT {
     }
 
     @Test
-    void whoComesWithoutEncryptionIsToldTheRightAddress() throws Exception {
+    void aPlainRequestGetsTheRightAddress() throws Exception {
         String there = "127.0.0.1:" + node.httpPort();
         assertThat(plain("GET /console/?q=1 HTTP/1.1\r\nHost: " + there + "\r\n\r\n"))
                 .startsWith("HTTP/1.1 307")

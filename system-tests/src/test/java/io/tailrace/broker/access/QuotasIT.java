@@ -154,7 +154,7 @@ class QuotasIT {
     }
 
     @Test
-    void whoTakesTooMuchWaits() throws Exception {
+    void aClientThatTakesTooMuchWaits() throws Exception {
         alter(client("slow"), new Op("producer_byte_rate", 100_000.0), new Op("consumer_byte_rate", 100_000.0));
         assertThat(quotas())
                 .containsEntry(
@@ -169,7 +169,7 @@ class QuotasIT {
     }
 
     @Test
-    void whoWantsNoAnswerPaysAsWell() throws Exception {
+    void aProducerWithoutAcknowledgementsIsThrottledToo() throws Exception {
         alter(client("silent"), new Op("producer_byte_rate", 100_000.0));
         produce("silent", "0", RECORDS);
         // Within the quota, were it not for what went before.
@@ -197,7 +197,7 @@ class QuotasIT {
     }
 
     @Test
-    void whoKeepsTheNodeBusyWaits() throws Exception {
+    void aClientThatKeepsTheNodeBusyWaits() throws Exception {
         alter(client("busy"), new Op("request_percentage", 0.001));
         assertThat(produce("busy")).isPositive();
         alter(client("busy"), new Op("request_percentage", null));
@@ -206,7 +206,7 @@ class QuotasIT {
     }
 
     @Test
-    void whoCreatesTooManyPartitionsIsToldToWaitAndSucceedsThen() throws Exception {
+    void aClientThatCreatesTooManyPartitionsIsThrottledAndThenSucceeds() throws Exception {
         alter(client("maker"), new Op("controller_mutation_rate", 1.0));
         asMaker(it -> create(it, "many", 100, false)); // some may come at once, and the rest is owed
         asMaker(it -> assertThatThrownBy(() -> create(it, "more", 1, false))

@@ -66,7 +66,7 @@ class StrangersIT {
     }
 
     @Test
-    void areRefusedWithOneLineEachAndDisturbNobody() throws Exception {
+    void areRefusedWithOneLineEachAndDisturbNoClient() throws Exception {
         try (Admin admin = nodes.admin()) {
             create(admin, "before");
             QuorumInfo before = quorum(admin);

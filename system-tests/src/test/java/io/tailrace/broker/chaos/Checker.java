@@ -109,12 +109,14 @@ final class Checker {
     private void offsets(TopicPartition name, Partition it) {
         it.known.forEach((offset, values) -> {
             if (values.size() > 1) {
-                tell(Anomaly.Kind.INCONSISTENT_OFFSET, name + " offset " + offset + " holds values " + sorted(values));
+                report(
+                        Anomaly.Kind.INCONSISTENT_OFFSET,
+                        name + " offset " + offset + " holds values " + sorted(values));
             }
         });
         new TreeMap<>(it.offsetsOfValue).forEach((value, offsets) -> {
             if (offsets.size() > 1) {
-                tell(Anomaly.Kind.DUPLICATE, name + " value " + value + " stands at offsets " + sorted(offsets));
+                report(Anomaly.Kind.DUPLICATE, name + " value " + value + " stands at offsets " + sorted(offsets));
             }
         });
     }
@@ -127,22 +129,22 @@ final class Checker {
         for (Send send : it.sends) {
             sent.add(send.value());
             if (send.outcome() == Outcome.OK && !left.contains(send.value())) {
-                tell(
+                report(
                         send.offset() < end ? Anomaly.Kind.LOST_WRITE : Anomaly.Kind.UNSEEN_WRITE,
                         name + " value " + send.value() + " of producer " + send.producer()
                                 + " was acknowledged at offset " + send.offset() + ", " + send.endedMs()
                                 + " ms; the log ends with " + end);
             } else if (send.outcome() == Outcome.FAILED && it.polledValues.contains(send.value())) {
-                tell(
+                report(
                         Anomaly.Kind.PHANTOM_READ,
                         name + " value " + send.value() + " failed (" + send.error() + ") and was read");
             }
         }
         for (long value : sorted(it.polledValues)) {
             if (!sent.contains(value)) {
-                tell(Anomaly.Kind.PHANTOM_READ, name + " value " + value + " was read and never sent");
+                report(Anomaly.Kind.PHANTOM_READ, name + " value " + value + " was read and never sent");
             } else if (!left.contains(value)) {
-                tell(
+                report(
                         Anomaly.Kind.VANISHED_READ,
                         name + " value " + value + " was read at " + it.offsetsOfValue.get(value)
                                 + " and is not there at the end, which is " + end);
@@ -167,7 +169,7 @@ final class Checker {
                 }
                 long offset = offsets.iterator().next();
                 if (before != null && offset <= beforeOffset) {
-                    tell(
+                    report(
                             Anomaly.Kind.REORDERED_SEND,
                             name + " producer " + producer + " sent value " + send.value() + " after " + before.value()
                                     + ", and they stand at " + offset + " and " + beforeOffset);
@@ -187,7 +189,7 @@ final class Checker {
                 Set<Long> lacking = new HashSet<>(it.values());
                 lacking.removeAll(there);
                 if (!lacking.isEmpty() && lacking.size() < it.values().size()) {
-                    tell(
+                    report(
                             Anomaly.Kind.TORN_TRANSACTION,
                             "producer " + it.producer() + " wrote " + it.values() + " in one, until " + it.endedMs()
                                     + " ms, and " + sorted(lacking) + " are not there at the end");
@@ -220,13 +222,13 @@ final class Checker {
         String who = seen.partition() + " consumer " + poll.consumer() + " (" + poll.mode() + ") at " + poll.endedMs()
                 + " ms went from " + before + " to " + seen.offset();
         if (seen.offset() <= before) {
-            tell(Anomaly.Kind.NONMONOTONIC_POLL, who);
+            report(Anomaly.Kind.NONMONOTONIC_POLL, who);
             return;
         }
         NavigableMap<Long, Set<Long>> missed =
                 partition(seen.partition()).known.subMap(before, false, seen.offset(), false);
         if (!missed.isEmpty()) {
-            tell(Anomaly.Kind.POLL_SKIP, who + ", past " + shortened(missed.keySet()));
+            report(Anomaly.Kind.POLL_SKIP, who + ", past " + shortened(missed.keySet()));
         }
     }
 
@@ -249,14 +251,14 @@ final class Checker {
                                 && it.endedMs() < read.beganMs()
                                 && it.offset() > read.offset())
                         .max(Comparator.comparingLong(Commit::offset))
-                        .ifPresent(lost -> tellOfCommit(read, lost, commits));
+                        .ifPresent(lost -> reportCommit(read, lost, commits));
             }
         }
     }
 
-    private void tellOfCommit(Committed read, Commit lost, List<Commit> commits) {
+    private void reportCommit(Committed read, Commit lost, List<Commit> commits) {
         boolean late = commits.stream().anyMatch(it -> it.outcome() == Outcome.UNKNOWN && it.offset() == read.offset());
-        tell(
+        report(
                 late ? Anomaly.Kind.LATE_COMMIT : Anomaly.Kind.COMMIT_WENT_BACK,
                 read.partition() + " group " + read.group() + " had " + lost.offset() + " acknowledged at "
                         + lost.endedMs() + " ms and " + read.offset() + " read at " + read.beganMs() + " ms");
@@ -288,7 +290,7 @@ final class Checker {
                     partition(where.partition()).known.headMap(position, false).keySet());
             missed.removeAll(shown.getOrDefault(where, Set.of()));
             if (!missed.isEmpty()) {
-                tell(
+                report(
                         Anomaly.Kind.GROUP_SKIP,
                         where.partition() + " group " + where.group() + " committed " + position
                                 + " and was never shown " + shortened(missed));
@@ -296,7 +298,7 @@ final class Checker {
         });
     }
 
-    private void tell(Anomaly.Kind kind, String detail) {
+    private void report(Anomaly.Kind kind, String detail) {
         found.add(new Anomaly(kind, detail));
     }
 

@@ -112,7 +112,7 @@ final class CheckerTest {
     }
 
     @Test
-    void whatNobodyReadAtAllIsUnseen() {
+    void aRecordThatWasNeverReadIsUnseen() {
         acknowledged(1);
         assertThat(kinds()).containsExactly(Kind.UNSEEN_WRITE);
     }
@@ -176,7 +176,7 @@ final class CheckerTest {
     }
 
     @Test
-    void whatNobodySentAndIsReadIsAPhantom() {
+    void aRecordThatIsReadButWasNeverSentIsAPhantom() {
         acknowledged(1);
         polled(9, Mode.FINAL, 1, 0, 1);
         assertThat(kinds()).containsExactly(Kind.PHANTOM_READ);

@@ -102,7 +102,7 @@ final class TransactionLoop extends ClientLoop {
             error = fallenOut.toString();
             throw fallenOut;
         } finally {
-            tell(id, written, outcome, outcome == Outcome.OK ? "" : error);
+            report(id, written, outcome, outcome == Outcome.OK ? "" : error);
         }
     }
 
@@ -119,7 +119,7 @@ final class TransactionLoop extends ClientLoop {
                 producer.send(new ProducerRecord<>(to.topic(), to.partition(), null, bytes)));
     }
 
-    private void tell(int id, List<Written> written, Outcome outcome, String error) throws Exception {
+    private void report(int id, List<Written> written, Outcome outcome, String error) throws Exception {
         long endedMs = history.nowMs();
         for (Written it : written) {
             // A commit comes after all acknowledgements.

@@ -119,7 +119,7 @@ class CommandsIT {
     }
 
     @Test
-    void linesWithoutAKeyAreTold() {
+    void linesWithoutAKeyAreReported() {
         done("topics", "create", "pairs", "-p", "1");
         TypedLine outcome = run("a;1\nb:2\n".getBytes(UTF_8), "produce", "pairs", "-K", ":");
         assertThat(outcome.code()).isZero();
@@ -272,7 +272,7 @@ class CommandsIT {
     }
 
     @Test
-    void aNodeThatGivesAnAddressWhichNobodyFindsIsNamed() {
+    void aNodeThatAdvertisesAnUnknownHostIsNamed() {
         done("topics", "create", "letters", "-p", "1");
         for (String command : List.of("produce", "consume", "topics")) {
             refused(

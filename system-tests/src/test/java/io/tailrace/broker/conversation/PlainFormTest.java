@@ -23,7 +23,7 @@ final class PlainFormTest {
     }
 
     @Test
-    void idsAreNamedAfterTheStepThatToldThemFirst() {
+    void idsAreNamedAfterTheStepThatReturnedThemFirst() {
         assertThat(plain(3, "member_id", "c7-u" + MEMBER + 1, "leader", "c7-u" + MEMBER + 2))
                 .containsEntry("member_id", "~u-id3.1")
                 .containsEntry("leader", "~u-id3.2");

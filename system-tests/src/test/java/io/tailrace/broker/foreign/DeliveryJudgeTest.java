@@ -32,7 +32,7 @@ class DeliveryJudgeTest {
     }
 
     @Test
-    void findsARecordThatTwoReadWhoLived() {
+    void findsARecordThatTwoSurvivingMembersRead() {
         assertThat(DeliveryJudge.readTwiceWithoutExcuse(List.of(read("a", 4, 0), read("b", 4, 0)), Map.of()))
                 .hasSize(1);
     }

@@ -98,7 +98,7 @@ final class ForeignClientsIT {
     }
 
     @Test
-    void kcatTellsNullFromEmpty() throws Exception {
+    void kcatDistinguishesNullFromEmpty() throws Exception {
         Path input = dir.resolve("nulls");
         Files.writeString(input, "=no key\nno value=\nboth=here\n");
         kcat("-P", "-t", "nulls", "-Z", "-K=", "-l", input.toString());

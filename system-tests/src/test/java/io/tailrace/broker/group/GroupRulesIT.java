@@ -140,7 +140,7 @@ final class GroupRulesIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void aFullGroupTakesNobodyIn(String protocol) {
+    void aFullGroupRejectsNewMembers(String protocol) {
         String name = "full-" + protocol;
         node.topic(name, 6);
         List<KafkaConsumer<byte[], byte[]>> members =
@@ -293,7 +293,7 @@ final class GroupRulesIT {
     }
 
     @Test
-    void whoLeavesAGroupThatIsNotThereIsToldForEachMember() throws Exception {
+    void leavingAMissingGroupFailsForEachMember() throws Exception {
         LeaveGroupResponseData left = ask(
                 ApiKeys.LEAVE_GROUP,
                 new LeaveGroupRequestData()
@@ -310,7 +310,7 @@ final class GroupRulesIT {
     }
 
     @Test
-    void tellsAllThatMayBeDoneToAGroup() throws Exception {
+    void returnsTheAuthorizedOperationsOfAGroup() throws Exception {
         TopicPartition partition = node.topic("any", 1);
         try (RawClient client = new RawClient(node.port())) {
             assertThat(commit(client, 9, "any", partition, Uuid.ZERO_UUID, 1, -1))

@@ -37,6 +37,9 @@ final class PersonWords {
                     + "|(?<string>\"\"\".*?\"\"\"|\"(\\\\.|[^\"\\\\\\n])*+\"|'(\\\\.|[^'\\\\\\n])*+')",
             Pattern.DOTALL);
 
+    /** The name of a test, which is a sentence too. */
+    private static final Pattern TEST_NAME = Pattern.compile("(?<=^ {4,8}void )\\w+(?=\\()");
+
     /** One such word. */
     private record Use(String path, int line, String word) {
 
@@ -65,6 +68,18 @@ final class PersonWords {
             }
         });
         return above;
+    }
+
+    /** Names of tests with one of these words; the possessive is allowed, as it also refers to things. */
+    static List<String> inTestNames(List<Source> sources) {
+        return sources.stream()
+                .filter(source -> source.isJava() && source.path().contains("/src/test/"))
+                .flatMap(source -> source.lines().stream())
+                .flatMap(line -> TEST_NAME.matcher(line).results().map(MatchResult::group))
+                .filter(name -> WORD.matcher(name.replaceAll("(?=[A-Z])", " "))
+                        .results()
+                        .anyMatch(word -> !word.group().equalsIgnoreCase("whose")))
+                .toList();
     }
 
     private static List<Use> uses(Source source) {

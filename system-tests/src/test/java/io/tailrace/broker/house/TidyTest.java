@@ -194,6 +194,11 @@ final class TidyTest {
                 .isEmpty();
     }
 
+    @Test
+    void namesOfTestsDescribeNoPersons() {
+        assertThat(PersonWords.inTestNames(SOURCES)).isEmpty();
+    }
+
     private static String className(String path) {
         return path.substring(path.lastIndexOf('/') + 1, path.length() - ".java".length());
     }

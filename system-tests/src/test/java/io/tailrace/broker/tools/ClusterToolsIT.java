@@ -211,7 +211,7 @@ class ClusterToolsIT {
 
     @Test
     @Order(5)
-    void theClusterToolTellsEndpoints() {
+    void theClusterToolListsEndpoints() {
         assertThat(ok("kafka-cluster", "cluster-id")).singleElement().satisfies(line -> assertThat(line)
                 .startsWith("Cluster ID: "));
         assertThat(ok("kafka-cluster", "list-endpoints"))

@@ -188,7 +188,7 @@ class KafkaToolsIT {
     }
 
     @Test
-    void logDirsTellWhatPartitionsTake() {
+    void logDirsReportTheSizesOfPartitions() {
         ok("kafka-topics", "--create", "--topic", "sized");
         produce("sized", "a\tone\n");
         List<String> told = ok("kafka-log-dirs", "--describe", "--topic-list", "sized");

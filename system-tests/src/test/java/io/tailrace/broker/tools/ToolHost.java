@@ -93,16 +93,16 @@ public final class ToolHost {
             Class.forName(tool).getMethod("main", String[].class).invoke(null, (Object) args);
             return 0;
         } catch (InvocationTargetException thrown) {
-            tell(thrown.getCause(), terminal);
+            print(thrown.getCause(), terminal);
             return 1;
         } catch (ReflectiveOperationException | LinkageError missing) {
-            tell(missing, terminal);
+            print(missing, terminal);
             return 127;
         }
     }
 
     /** Prints a failure as a JVM does when its main method throws. */
-    private static void tell(Throwable failure, PrintStream terminal) {
+    private static void print(Throwable failure, PrintStream terminal) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             terminal.println(cause);
             for (StackTraceElement at : cause.getStackTrace()) {

@@ -84,7 +84,7 @@ class TutorialIT {
     }
 
     @Test
-    void aCommandForZooKeeperIsToldWhatToTypeInstead() throws Exception {
+    void aCommandForZooKeeperPrintsItsReplacement() throws Exception {
         Result refused = installation.type("bin/kafka-topics.sh --zookeeper localhost:2181 --list", "");
         assertThat(refused.code()).isOne();
         assertThat(refused.printed())
@@ -101,7 +101,7 @@ class TutorialIT {
     }
 
     @Test
-    void aTopicForThreeNodesIsToldWhatOneNodeCanDo() throws Exception {
+    void aTopicForThreeNodesFailsWithWhatOneNodeCanDo() throws Exception {
         Result refused = installation.type(
                 "bin/kafka-topics.sh --create --topic three --bootstrap-server " + address
                         + " --replication-factor 3 --partitions 3",

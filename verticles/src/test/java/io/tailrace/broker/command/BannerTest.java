@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class BannerTest {
 
     @Test
-    void tellsThePortsThatTheSystemChose() {
+    void printsThePortsThatTheSystemChose() {
         assertThat(banner(Map.of("listeners", "PLAINTEXT://127.0.0.1:0", "http.port", "0")))
                 .contains(
                         "  Kafka   127.0.0.1:31092\n",
@@ -24,14 +24,14 @@ final class BannerTest {
     }
 
     @Test
-    void tellsWhatClientsAreTold() {
+    void printsTheAdvertisedAddresses() {
         assertThat(banner(Map.of(
                         "listeners", "PLAINTEXT://0.0.0.0:9092", "advertised.listeners", "PLAINTEXT://node1:29092")))
                 .contains("  Kafka   node1:29092\n", "--server node1:29092\n");
     }
 
     @Test
-    void namesNoAddressThatNobodyCanDial() {
+    void namesNoAddressThatCannotBeDialled() {
         assertThat(banner(Map.of("listeners", "PLAINTEXT://:0", "http.host", "0.0.0.0")))
                 .contains("  Kafka   localhost:31092\n", "  Web     http://localhost:31080/\n")
                 .doesNotContain("0.0.0.0");
@@ -40,7 +40,7 @@ final class BannerTest {
     }
 
     @Test
-    void saysWhatCommandsNeedWhereEverybodyHasToLogIn() {
+    void saysWhatCommandsNeedWhereALoginIsRequired() {
         Map<String, String> login = Map.of(
                 "listeners", "SASL_PLAINTEXT://localhost:9092",
                 "sasl.enabled.mechanisms", "SCRAM-SHA-512");

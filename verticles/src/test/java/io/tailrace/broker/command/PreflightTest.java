@@ -68,7 +68,7 @@ final class PreflightTest {
     }
 
     @Test
-    void readsTheSoftLimitAsLinuxTellsIt() throws IOException {
+    void readsTheSoftLimitAsLinuxReportsIt() throws IOException {
         Path limits = dir.resolve("limits");
         Files.writeString(
                 limits,

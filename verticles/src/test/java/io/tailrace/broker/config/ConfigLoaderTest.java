@@ -335,7 +335,7 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void tellsOfWhatIsSetAtRunTimeAndDoesNothing() {
+    void warnsOfRuntimeSettingsWithoutEffect() {
         BrokerConfig config = BrokerConfig.of(Map.of("num.io.threads", "8"))
                 .with(Map.of("num.network.threads", "4", "max.connections", "77"));
         assertThat(config.network().maxConnections()).isEqualTo(77);

@@ -38,7 +38,7 @@ class DumpedLogsTest {
     }
 
     @Test
-    void aLogThatNobodyWritesToIsReadAsTyped() {
+    void anIdleLogIsReadWithUnchangedArguments() {
         List<String> words = List.of("--files", sealed, "--print-data-log");
         assertThat(DumpedLogs.runs(words)).containsExactly(words);
     }
@@ -62,7 +62,7 @@ class DumpedLogsTest {
     }
 
     @Test
-    void whatTheToolRefusesItIsToldAsTyped() {
+    void theToolGetsRefusedArgumentsUnchanged() {
         for (List<String> words : List.of(
                 List.of("--files"),
                 List.of("--files", active, "--max-bytes", "all"),

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class SilentServersTest {
 
     @Test
-    void onlyServersThatAreAllAwayAreToldOf() throws IOException {
+    void silentServersAreReportedOnlyIfAllAreAway() throws IOException {
         int gone;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             gone = socket.getLocalPort();

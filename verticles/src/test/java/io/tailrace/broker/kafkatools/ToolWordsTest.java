@@ -75,7 +75,7 @@ class ToolWordsTest {
     }
 
     @Test
-    void aRequestToZooKeeperIsToldTheWordsForABroker() {
+    void aRequestToZooKeeperBecomesTheCommandForABroker() {
         assertThat(ToolWords.withoutZooKeeper(words("--create --zookeeper localhost:2181 --topic a --partitions 1")))
                 .contains("--create --topic a --partitions 1 --bootstrap-server localhost:9092");
         assertThat(ToolWords.withoutZooKeeper(words("--list --zookeeper=localhost:2181")))

@@ -27,7 +27,7 @@ final class Place {
     Credit.@Nullable Grant grant;
 
     @Nullable
-    PartitionState told;
+    PartitionState reportedState;
 
     int failures;
 

@@ -80,7 +80,7 @@ public final class PublishSession {
         private boolean isOfNow = true;
 
         /** The reason for the delay that the client last received; empty for none. */
-        private String told = "";
+        private String reportedDelay = "";
 
         Entry(long seq, NewRecord record) {
             this.seq = seq;
@@ -148,7 +148,7 @@ public final class PublishSession {
             state.alone = Math.min(state.alone, state.batch.size());
             for (Entry entry : state.batch) {
                 entry.isOfNow = false;
-                entry.told = "";
+                entry.reportedDelay = "";
                 underWay.put(entry.seq, entry);
                 window.force(entry.record.bytes());
             }
@@ -375,8 +375,8 @@ public final class PublishSession {
     }
 
     private static void tell(Entry entry, Lane lane, String why, List<PublishEffect> effects) {
-        if (entry.isOfNow && !entry.told.equals(why)) {
-            entry.told = why;
+        if (entry.isOfNow && !entry.reportedDelay.equals(why)) {
+            entry.reportedDelay = why;
             effects.add(new PublishEffect.Tell(new ServerFrame.Waits(entry.seq, lane.partition(), why)));
         }
     }

@@ -465,8 +465,8 @@ public final class SubscriptionMachine<B> implements Machine<SubscriptionEvent<B
     }
 
     private void state(Place place, PartitionState state) {
-        if (place.told != state) {
-            place.told = state;
+        if (place.reportedState != state) {
+            place.reportedState = state;
             tell(new SubscriptionEffect.TellState<>(place.partition, state));
         }
     }

@@ -44,7 +44,7 @@ final class AdminRoutesTest {
 
     /** Generated clients name their methods so, and know what can go wrong. */
     @Test
-    void everyOperationHasANameOfItsOwnAndTellsItsErrors() throws Exception {
+    void everyOperationHasItsOwnNameAndListsItsErrors() throws Exception {
         JsonObject paths = paths();
         List<String> names = new ArrayList<>();
         for (String path : paths.fieldNames()) {

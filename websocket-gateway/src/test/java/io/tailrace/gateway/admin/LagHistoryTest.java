@@ -15,7 +15,7 @@ final class LagHistoryTest {
     private final LagHistory history = new LagHistory(() -> nowMs);
 
     @Test
-    void aSampleThatTakesLongIsTakenRarelyWhileNobodyLooks() {
+    void aSlowSampleIsTakenRarelyWithoutViewers() {
         changingSample(250);
         assertThat(pauseMs()).isEqualTo(50_000);
 
@@ -34,7 +34,7 @@ final class LagHistoryTest {
     }
 
     @Test
-    void whoeverLooksGetsANewSampleSoon() {
+    void aViewerGetsANewSampleSoon() {
         changingSample(250);
         nowMs += 10_000;
         assertThat(history.isDue()).isFalse();

@@ -68,7 +68,7 @@ final class MemberMachineTest {
     }
 
     @Test
-    void tellsWhatItReleasedAfterTheHeartbeatThatIsUnderWay() {
+    void reportsWhatItReleasedAfterTheRunningHeartbeat() {
         member(0, 1);
         step(new BeatDue());
         step(new Beaten(3, 500, Set.of(0)));

@@ -63,7 +63,7 @@ final class PulseTest {
     }
 
     @Test
-    void ticksOnlyWhileThereIsSomebody() {
+    void ticksOnlyWhileItHasListeners() {
         assertThat(pulse.isRunning()).isFalse();
         connect(3);
         assertThat(pulse.isRunning()).isTrue();

@@ -83,7 +83,7 @@ final class BacklogTest {
     }
 
     @Test
-    void whoIsOfAnotherEpochAtTheSamePlaceIsReadForAlone() {
+    void aReaderOfAnotherEpochAtTheSamePlaceGetsItsOwnRead() {
         read(partition(0), new Reader(view(0), new Position(7, 1), PLENTY));
         read(partition(0), new Reader(view(1), new Position(7, 2), PLENTY));
         read(partition(0), new Reader(view(2), new Position(7, 1), PLENTY));
@@ -93,7 +93,7 @@ final class BacklogTest {
     }
 
     @Test
-    void whoWantsBatchesAsTheyAreStoredGoesAlongWithSuch() {
+    void aReaderOfStoredBatchesSharesReadsWithItsKind() {
         read(partition(0), new Reader(View.STORED, Position.at(0), PLENTY));
         read(partition(0), new Reader(view(0), Position.at(0), PLENTY));
         read(partition(0), new Reader(View.STORED, Position.at(1), PLENTY));
@@ -107,7 +107,7 @@ final class BacklogTest {
     }
 
     @Test
-    void whoWantsNoMoreWhenItsTurnHasComeIsSkipped() {
+    void aReaderWithoutDemandAtItsTurnIsSkipped() {
         Future<ReadOutcome<Buffer>> skipped =
                 backlog.read(partition(0), new Reader(view(0), Position.at(0), PLENTY), false, () -> false);
         drain();
@@ -117,7 +117,7 @@ final class BacklogTest {
     }
 
     @Test
-    void whoGotNothingGoesOnBeingTheFirst() {
+    void aReaderThatGotNothingStaysFirst() {
         Future<ReadOutcome<Buffer>> first = read(partition(0), new Reader(view(0), Position.at(0), PLENTY));
         run();
         read(partition(0), new Reader(view(1), Position.at(0), PLENTY));

@@ -30,7 +30,7 @@ class AdmissionTest {
     }
 
     @Test
-    void sendsThoseAwayWhoWouldWaitTooLongAndSpreadsTheirComingBack() {
+    void rejectsClientsThatWouldWaitTooLongAndSpreadsTheirRetries() {
         come(70, NOW);
         List<Verdict> away = come(1_000, NOW);
         assertThat(away).allMatch(it -> it instanceof Verdict.Later);
@@ -43,12 +43,12 @@ class AdmissionTest {
     }
 
     @Test
-    void tellsNobodyToStayAwayForLong() {
+    void asksNoClientToStayAwayForLong() {
         assertThat(come(100_000, NOW)).last().isEqualTo(new Verdict.Later(Admission.LONGEST_RETRY_S));
     }
 
     @Test
-    void whoWasSentAwayTakesNoTokens() {
+    void aRejectedClientTakesNoTokens() {
         come(10_000, NOW);
         assertThat(come(20, NOW + SECOND_NS * 7 / 10)).containsOnly(new Verdict.Enter(0));
     }
@@ -82,7 +82,7 @@ class AdmissionTest {
     }
 
     @Test
-    void tellsInWhatTimeAllOfThemGetIn() {
+    void estimatesWhenAllClientsAreAdmitted() {
         assertThat(admission.spreadMs(1_500)).isEqualTo(15_000);
     }
 

@@ -51,7 +51,7 @@ final class PublishSessionTest {
     }
 
     @Test
-    void remembersAnswersForWhoSendsAgain() {
+    void remembersAnswersForResentRecords() {
         ready();
         come(1, LANE);
         session.connect(new Page(), 4711);
@@ -101,7 +101,7 @@ final class PublishSessionTest {
     }
 
     @Test
-    void tellsOnceWhyARecordWaitsAndThoseBehindIt() {
+    void reportsOnceWhyARecordAndLaterOnesWait() {
         ready();
         come(1, LANE);
         come(2, LANE);

@@ -15,20 +15,20 @@ final class PublishSessionsTest {
     private final PublishSessions sessions = new PublishSessions(Limits.defaults());
 
     @Test
-    void knowsWhoComesBack() {
+    void recognizesAReturningSession() {
         PublishSessions.Entered first = enter("me", 0);
         assertThat(first.resumed()).isFalse();
         assertThat(enter("me", 60_000)).isEqualTo(new PublishSessions.Entered(first.session(), true));
     }
 
     @Test
-    void belongsToWhoMadeIt() {
+    void belongsToTheUserThatCreatedIt() {
         enter("me", 0);
         assertThat(enter("another", 0).resumed()).isFalse();
     }
 
     @Test
-    void forgetsWhoStaysAwayButNobodyWhoIsConnected() {
+    void forgetsAbsentSessionsButNoConnectedOne() {
         enter("connected", 0).session().connect(new Nobody(), -1);
         enter("away", 0);
         enter("me", PublishSessions.KEPT_MS + 1);
@@ -37,7 +37,7 @@ final class PublishSessionsTest {
     }
 
     @Test
-    void takesTheWordOfWhoWasElsewhereBefore() {
+    void trustsASessionThatWasAtAnotherNodeBefore() {
         assertThat(sessions.enter("me", new ClientFrame.Session(ID, 4711, List.of(RECEIPT)), 0)
                         .orElseThrow()
                         .resumed())

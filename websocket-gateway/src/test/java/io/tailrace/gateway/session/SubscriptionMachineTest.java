@@ -39,7 +39,7 @@ final class SubscriptionMachineTest {
     private static final StartPoint EARLIEST = new StartPoint.Earliest();
 
     @Test
-    void asksForEveryStartAndTellsThemTogether() {
+    void asksForEveryStartAndReportsThemTogether() {
         SubscriptionMachine<String> machine = machine(10, 1000);
 
         assertThat(machine.step(new Opened<>(Map.of(0, EARLIEST)), NOW)).containsExactly(new Locate<>(0, EARLIEST));
@@ -50,7 +50,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void readsPartitionsThatAreAddedAndTellsTheOpeningOnce() {
+    void readsAddedPartitionsAndReportsTheOpeningOnce() {
         SubscriptionMachine<String> machine = opened(10, 1000);
 
         assertThat(machine.step(new PartitionsAdded<>(Map.of(0, EARLIEST, 1, EARLIEST)), NOW))
@@ -223,7 +223,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void tellsWhatRetentionTookAndGoesOnBehindIt() {
+    void reportsWhatRetentionDeletedAndContinuesAfterIt() {
         assertThat(reading(10, 1000).step(new ReadDone<>(0, new ReadOutcome.OutOfRange<>(7, 20)), NOW))
                 .containsExactly(
                         new TellGap<>(0, 0, 7, GapReason.RETENTION),
@@ -231,7 +231,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void tellsWhatANewLeaderReplacedAndReadsItAgain() {
+    void reportsWhatANewLeaderReplacedAndReadsItAgain() {
         SubscriptionMachine<String> machine = machine(10, 1000);
         machine.step(new Opened<>(Map.of(0, EARLIEST)), NOW);
         machine.step(new Located<>(0, new Position(9, 3)), NOW);
@@ -243,7 +243,7 @@ final class SubscriptionMachineTest {
     }
 
     @Test
-    void triesAgainWhatIsUnavailableAndTellsSoOnce() {
+    void retriesWhatIsUnavailableAndReportsItOnce() {
         SubscriptionMachine<String> machine = reading(10, 1000);
 
         assertThat(machine.step(new ReadDone<>(0, new ReadOutcome.Unavailable<>()), NOW))

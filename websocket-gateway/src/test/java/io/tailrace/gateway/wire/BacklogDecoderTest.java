@@ -147,7 +147,7 @@ final class BacklogDecoderTest {
     }
 
     @Test
-    void whoStandsBehindTheBatchesGetsNothing() {
+    void aReaderPastTheBatchesGetsNothing() {
         Reader first = new Reader(View.all(Encoding.JSON_FRAME), Position.at(0), PLENTY);
         Reader atTheEnd = new Reader(View.all(Encoding.JSON_FRAME), Position.at(5), PLENTY);
         Reader behind = new Reader(View.all(Encoding.JSON_FRAME), Position.at(6), PLENTY);
@@ -160,7 +160,7 @@ final class BacklogDecoderTest {
     }
 
     @Test
-    void whoBelievesInAnotherEpochThanTheLogGetsNothing() {
+    void aReaderOfAnotherEpochGetsNothing() {
         MemoryRecords batches = MemoryRecords.withRecords(0, Compression.NONE, 7, simple(5));
         Reader first = new Reader(View.all(Encoding.JSON_FRAME), new Position(0, 3), PLENTY);
         Reader same = new Reader(View.all(Encoding.JSON_FRAME), new Position(2, 7), PLENTY);
@@ -206,7 +206,7 @@ final class BacklogDecoderTest {
     }
 
     @Test
-    void tellsUtf8FromOtherBytes() {
+    void distinguishesUtf8FromOtherBytes() {
         assertThat(utf8(0x7F)).isTrue();
         assertThat(utf8(0xC3, 0xA9)).isTrue();
         assertThat(utf8(0xF4, 0x8F, 0xBF, 0xBF)).isTrue();

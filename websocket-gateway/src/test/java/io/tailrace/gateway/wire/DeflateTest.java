@@ -98,7 +98,7 @@ class DeflateTest {
     }
 
     @Test
-    void nonsenseIsToldAndDoesNoHarmToTheNext() throws Exception {
+    void invalidDataIsReportedAndDoesNotHarmTheNextMessage() throws Exception {
         byte[] nonsense = {7, 7, 7, 7, 7, 7, 7};
 
         assertThatThrownBy(() -> inflate.unpacked(nonsense, MOST))

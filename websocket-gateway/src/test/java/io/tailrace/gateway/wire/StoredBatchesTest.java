@@ -64,7 +64,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void aBatchComesWholeToWhoStandsInTheMiddleOfIt() {
+    void aReaderInTheMiddleOfABatchGetsTheWholeBatch() {
         ByteBuffer log = log(batch(10, 7, 5), batch(15, 7, 5));
 
         Chunk<Buffer> chunk = alone(log, Position.at(12), PLENTY);
@@ -230,7 +230,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void atTheEndNobodyOpensABatchThatIsOnlyForwarded() {
+    void atTheEndABatchThatIsOnlyForwardedIsNotOpened() {
         ByteBuffer log = log(batch(0, 7, 5), batch(5, 7, 5));
         for (int i = 61; i < log.limit() / 2; i++) {
             log.put(i, (byte) 0xFF); // no record can be read of that
@@ -246,7 +246,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void atTheEndThoseWhoWantRecordsAndThoseWhoWantBatchesGetTheSame() {
+    void atTheEndReadersOfRecordsAndOfBatchesGetTheSame() {
         ByteBuffer log = log(batch(0, 7, 5), batch(5, 7, 5));
         View all = View.all(Encoding.BINARY_FRAME);
 
@@ -260,7 +260,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void whoWantsBatchesIsLeftBeforeTheOneThatAPassEndsWithin() {
+    void aReaderOfBatchesStopsBeforeTheOneThatAPassEndsWithin() {
         SimpleRecord[] large = IntStream.range(0, 40)
                 .mapToObj(i -> new SimpleRecord(i, new byte[64 * 1024]))
                 .toArray(SimpleRecord[]::new);
@@ -276,7 +276,7 @@ final class StoredBatchesTest {
     }
 
     @Test
-    void forgetsWhoWantedBatches() {
+    void forgetsReadersThatWantedBatches() {
         Interests interests = new Interests();
         interests.add(View.STORED);
         interests.add(View.all(Encoding.EVENTS));

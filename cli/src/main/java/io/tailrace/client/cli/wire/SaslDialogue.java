@@ -40,7 +40,7 @@ final class SaslDialogue {
             return;
         }
         try {
-            SaslClient client = new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), this::tell);
+            SaslClient client = new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), this::answerCallbacks);
             byte[] challenge = new byte[0];
             while (true) {
                 byte[] token = client.evaluateChallenge(challenge);
@@ -69,7 +69,7 @@ final class SaslDialogue {
         }
     }
 
-    private void tell(Callback[] callbacks) {
+    private void answerCallbacks(Callback[] callbacks) {
         for (Callback callback : callbacks) {
             if (callback instanceof NameCallback it) {
                 it.setName(login.user());

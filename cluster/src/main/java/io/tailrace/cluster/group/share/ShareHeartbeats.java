@@ -95,7 +95,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
             turn.persist(ShareRecords.epoch(groupId, group.epoch() + 1, hash));
         }
         retarget(group, turn);
-        ShareMember assignedMember = tell(group, beat.memberId(), turn);
+        ShareMember assignedMember = assignmentFor(group, beat.memberId(), turn);
         keepAlive(group, beat.memberId(), turn);
         boolean news = beat.joins()
                 || beat.topicNames() != null
@@ -172,7 +172,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         turn.persist(ShareRecords.targetEpoch(group.groupId(), group.epoch(), turn.nowMs()));
     }
 
-    private static ShareMember tell(ShareGroup group, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
+    private static ShareMember assignmentFor(ShareGroup group, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
         ShareMember member = Objects.requireNonNull(group.member(memberId));
         NavigableSet<PartitionId> target = group.target(memberId);
         if (member.memberEpoch() == group.targetEpoch() && member.assigned().equals(target)) {

@@ -223,7 +223,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void judgesNobodyByItsOwnPause() {
+    void fencesNoNodeForItsOwnPause() {
         harness.nowMs = 10 * SESSION_MS;
         harness.step(new Ticked());
         harness.commitAll();
@@ -233,7 +233,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void aNewControllerGivesEverybodyAWholeSession() {
+    void aNewControllerGivesEachNodeAWholeSession() {
         at(SESSION_MS - 200);
         harness.step(new LeadershipChanged(2, 3));
         harness.step(new LeadershipChanged(3, 1));
@@ -326,7 +326,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void trustsWhoLeftTheIsrWhenNothingCouldBeCommittedWithoutIt() {
+    void trustsAReplicaThatLeftTheIsrWhenNothingCouldBeCommittedWithoutIt() {
         harness.place(2, 2, 3, 1);
         fence(3);
         assertThat(harness.partition().elr())
@@ -346,7 +346,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void electsNobodyWhoMayLackWhatWasCommitted() {
+    void electsNoReplicaThatMayLackCommittedRecords() {
         harness.place(2, 2, 3, 1);
         fence(3);
         fence(1);
@@ -367,7 +367,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void aCrashOfTheLastWhoIsTrustedLeavesItTheBestThereIs() {
+    void theLastTrustedReplicaStaysTheBestCandidateAfterItsCrash() {
         harness.place(1, 2, 3);
         fence(3);
         fence(2);
@@ -416,7 +416,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void trustsNobodyOutOfSyncOnceFewerMustBeInSync() {
+    void trustsNoReplicaOutOfSyncOnceFewerMustBeInSync() {
         harness.place(2, 2, 3, 1);
         fence(3);
         fence(1);
@@ -443,7 +443,7 @@ class ManyNodesTest {
     }
 
     @Test
-    void nobodyIsGivenALeadershipThatIsAboutToLeave() {
+    void aLeavingNodeGetsNoLeadership() {
         beat(2, true);
         harness.created("u", 4, 1);
         assertThat(harness.published().topic("u").orElseThrow().partitions()).noneMatch(it -> it.leader() == 2);

@@ -53,7 +53,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void tellsANewMemberItsIdFirstIfItsClientCanTakeOne() {
+    void givesANewMemberItsIdFirstIfItsClientCanTakeOne() {
         JoinGroupResponseData told = harness.call(modernJoin("1"), JoinGroupResponseData.class);
         assertThat(told.errorCode()).isEqualTo(Errors.MEMBER_ID_REQUIRED.code());
         assertThat(told.memberId()).isEqualTo("c-1");
@@ -132,7 +132,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void canBeDeletedWhenItsLastMemberHasLeftThoughAnotherWasToldAnId() {
+    void canBeDeletedWhenItsLastMemberHasLeftThoughAnotherGotAnId() {
         String first = stableWithOne(harness);
         String second =
                 harness.call(modernJoin("2"), JoinGroupResponseData.class).memberId();
@@ -174,7 +174,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void readsTheLogAnewWhenNobodyKnowsWhatBecameOfAnAppend() {
+    void reloadsTheLogWhenTheResultOfAnAppendIsUnknown() {
         long ticket = harness.send(join("", "1"));
         harness.advance(3_000);
         String id = harness.response(ticket, JoinGroupResponseData.class).memberId();
@@ -201,7 +201,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void dropsWhoMissesItsHeartbeats() {
+    void dropsAMemberThatMissesItsHeartbeats() {
         String id = stableWithOne(harness);
         harness.advance(9_999);
         assertThat(harness.call(beat(id, 1), HeartbeatResponseData.class).errorCode())
@@ -214,7 +214,7 @@ final class ClassicKindTest {
 
     /** KAFKA-9752: a group hung in a rebalance for ever when a member joined and never synced. */
     @Test
-    void dropsWhoJoinsAndNeverSyncs() {
+    void dropsAMemberThatJoinsAndNeverSyncs() {
         long first = harness.send(join("", "1"));
         long second = harness.send(join("", "2"));
         harness.advance(6_000);
@@ -231,7 +231,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void dropsWhoDoesNotJoinTheNextRound() {
+    void dropsAMemberThatDoesNotJoinTheNextRound() {
         String id = stableWithOne(harness);
         long newcomer = harness.send(join("", "2"));
         for (int i = 0; i < 29; i++) {
@@ -280,7 +280,7 @@ final class ClassicKindTest {
     }
 
     @Test
-    void aFullGroupTakesNobodyElse() {
+    void aFullGroupRejectsFurtherMembers() {
         GroupHarness small = new GroupHarness(GroupRules.DEFAULT.withMaxSize(1));
         stableWithOne(small);
         assertThat(small.call(join("", "2"), JoinGroupResponseData.class).errorCode())

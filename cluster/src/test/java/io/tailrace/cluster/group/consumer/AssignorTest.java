@@ -45,7 +45,7 @@ class AssignorTest {
     }
 
     @Test
-    void keepsEverythingOfThoseWhoStayWhenAMemberLeaves() {
+    void remainingMembersKeepEverythingWhenAMemberLeaves() {
         Map<String, NavigableSet<PartitionId>> before = uniform.assign(
                 List.of(member("a", Set.of(), T), member("b", Set.of(), T), member("c", Set.of(), T)), counts(8, 0));
         Map<String, NavigableSet<PartitionId>> after =
@@ -64,7 +64,7 @@ class AssignorTest {
 
     /** A member learns of a change with its next heartbeat, so changes go to the members with the earliest heartbeats. */
     @Test
-    void takesFromAndGivesToThoseWhoReportSoonest() {
+    void takesFromAndGivesToTheMembersThatReportSoonest() {
         Map<String, NavigableSet<PartitionId>> before = uniform.assign(
                 List.of(member("a", Set.of(), T), member("b", Set.of(), T), member("c", Set.of(), T)), counts(6, 0));
         Map<String, NavigableSet<PartitionId>> joined = uniform.assign(

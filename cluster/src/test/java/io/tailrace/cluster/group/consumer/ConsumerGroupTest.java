@@ -101,7 +101,7 @@ class ConsumerGroupTest {
 
     /** The member owns nothing yet, as it does not know the topic's name. It may still take its earlier assignment before it learns of the change. */
     @Test
-    void givesNothingToOthersThatAMemberWasToldAndMayStillTakeOver() {
+    void givesOthersNoPartitionThatAMemberWasAssignedAndMayStillTake() {
         bench.topic("t", 2);
         ProtocolMember slow = member("a", "t");
         ProtocolMember other = member("b", "t");
@@ -333,7 +333,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void ignoresTopicsThatNobodyReads() {
+    void ignoresTopicsWithoutSubscribers() {
         bench.topic("t", 1);
         ProtocolMember a = member("a", "t");
         a.beatAndReconcile();

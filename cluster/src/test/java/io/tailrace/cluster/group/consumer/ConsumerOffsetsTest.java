@@ -53,7 +53,7 @@ class ConsumerOffsetsTest {
 
     /** Producers up to those of 4.3 give up for good on a stale member epoch; an illegal generation only costs them the transaction. */
     @Test
-    void tellsAProducerOfALostPartitionInWordsThatItKnows() {
+    void aProducerThatLostAPartitionGetsAnErrorThatItKnows() {
         bench.topic("t", 2);
         ProtocolMember a = member("a", "t");
         a.beatAndReconcile();
@@ -63,7 +63,7 @@ class ConsumerOffsetsTest {
     }
 
     @Test
-    void checksTheEpochOfWhoeverFetchesAsAMember() {
+    void checksTheEpochOfAFetchingMember() {
         bench.topic("t", 1);
         member("a", "t").beatAndReconcile();
         assertThat(fetch("a", 1)).isEqualTo(Errors.NONE);

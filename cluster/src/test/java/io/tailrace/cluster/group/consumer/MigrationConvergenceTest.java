@@ -92,7 +92,7 @@ class MigrationConvergenceTest {
             if (before != type() && before != GroupType.UNKNOWN) {
                 conversions++;
             }
-            stopReadingWhoIsOut();
+            stopReadersOutsideTheGroup();
         }
 
         GroupType type() {
@@ -134,12 +134,12 @@ class MigrationConvergenceTest {
         private void pass(long ms) {
             for (long left = ms; left > 0; left -= 500) {
                 bench.advance(Math.min(left, 500));
-                stopReadingWhoIsOut();
+                stopReadersOutsideTheGroup();
             }
         }
 
         /** A client knows how long it has not reached its coordinator, and stops before its session ends. */
-        private void stopReadingWhoIsOut() {
+        private void stopReadersOutsideTheGroup() {
             Set<String> known = members();
             for (Reader reader : slots) {
                 if (reader == null) {

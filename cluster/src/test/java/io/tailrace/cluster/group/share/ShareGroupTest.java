@@ -156,7 +156,7 @@ class ShareGroupTest {
     }
 
     @Test
-    void whoIsSilentIsRemovedAndAnEmptyGroupCanBeDeleted() {
+    void aSilentMemberIsRemovedAndAnEmptyGroupCanBeDeleted() {
         topic(1);
         join("a");
         assertThat(harness.ask(new AdminRequest.Delete("g"), AdminRequest.Done.class)

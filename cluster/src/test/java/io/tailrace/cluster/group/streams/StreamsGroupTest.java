@@ -160,7 +160,7 @@ class StreamsGroupTest {
     }
 
     @Test
-    void tellsTheTasksAgainToAMemberThatMissedTheAnswer() {
+    void resendsTheTasksToAMemberThatMissedTheAnswer() {
         bench.topics.topic("text", 2);
         a.beatAndReconcile();
         a.beatInTheDark();
@@ -184,7 +184,7 @@ class StreamsGroupTest {
     }
 
     @Test
-    void whoeverKeptACopyTakesOver() {
+    void aMemberThatKeptACopyTakesOver() {
         bench.topics.groupConfig(GROUP, "streams.num.standby.replicas", "1");
         bench.topics.topic("text", 6);
         StreamsThread c = new StreamsThread(bench, "c", "r");
@@ -226,7 +226,7 @@ class StreamsGroupTest {
     }
 
     @Test
-    void anotherTopologyIsTakenWhenNobodyRunsTheOldOne() {
+    void anotherTopologyIsAcceptedWhenNoMemberRunsTheOldOne() {
         Topology other = new Topology(
                 0,
                 List.of(new Subtopology(
@@ -271,7 +271,7 @@ class StreamsGroupTest {
     }
 
     @Test
-    void toldOfEachOthersEndpointsMembersKnowWhomToAsk() {
+    void membersGetEachOthersEndpoints() {
         bench.topics.topic("text", 2);
         StreamsThread.settle(a, b);
         assertThat(a.beat().endpoints()).as("no news").isNull();

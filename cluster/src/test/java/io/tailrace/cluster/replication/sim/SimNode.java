@@ -409,7 +409,7 @@ final class SimNode extends SimProcess implements LocalLogs {
     }
 
     /** A position that the leader does not keep is sent again. */
-    void tellAgain(int leaderId, boolean isFailure) {
+    void sendAgain(int leaderId, boolean isFailure) {
         FetchPosition asked = follower.asked();
         if (asked != null && follower.leaderId() == leaderId) {
             follow(isFailure ? new FollowerEvent.Unanswered(asked) : new FollowerEvent.Recalled());

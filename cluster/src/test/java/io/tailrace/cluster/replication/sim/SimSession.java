@@ -107,7 +107,7 @@ final class SimSession {
         CopySession.Unanswered others =
                 to.session.ended(outcome, cluster.clock().nowMs());
         if (others != CopySession.Unanswered.KEPT) {
-            node.tellAgain(leaderId, others == CopySession.Unanswered.FAILED);
+            node.sendAgain(leaderId, others == CopySession.Unanswered.FAILED);
         }
         node.pump();
     }

@@ -30,7 +30,7 @@ class ThrottleTimeTest {
     @EnumSource(
             value = ApiKeys.class,
             names = {"PRODUCE", "FETCH", "METADATA", "CREATE_TOPICS", "HEARTBEAT"})
-    void clientsAreToldHowLongTheyAreNotHeard(ApiKeys api) {
+    void clientsGetTheirThrottleTime(ApiKeys api) {
         ApiMessage response = api.messageType.newResponse();
         Responses.tellThrottleTime(response, 7);
         assertThat(response.toString()).contains("throttleTimeMs=7");

@@ -139,7 +139,7 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
                 String name = child.getFileName().toString();
                 if (name.matches(".+-\\d+") || name.equals("__cluster_metadata")) {
                     throw new IOException("There is data in " + dir + " (" + name + ") but no " + FILE
-                            + ", so it cannot be told whose it is. Put the file back, or set log.dirs to an"
+                            + ", so its cluster and node are unknown. Put the file back, or set log.dirs to an"
                             + " empty directory.");
                 }
             }

@@ -79,13 +79,13 @@ final class OwnVote {
         // A node that is neither was removed from the log, and learns that from an election.
         boolean standing = votes || !observes(conf) && stands;
         if (standing != stands) {
-            tell(group, standing);
+            announce(group, standing);
         }
         stands = standing;
         seen = conf;
     }
 
-    private void tell(RaftGroupId group, boolean standing) throws IOException {
+    private void announce(RaftGroupId group, boolean standing) throws IOException {
         long call = nextCall.getAndIncrement();
         LeaderElectionManagementRequest request = standing
                 ? LeaderElectionManagementRequest.newResume(client, server.getId(), group, call)

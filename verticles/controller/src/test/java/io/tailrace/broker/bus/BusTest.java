@@ -36,7 +36,7 @@ final class BusTest {
     private static final FindCleanable QUESTION = new FindCleanable(Set.of());
 
     @Test
-    void whoAsksAgainWhenAnsweredStaysOnItsContext(Vertx vertx) throws Exception {
+    void aSenderThatAsksAgainStaysOnItsContext(Vertx vertx) throws Exception {
         Bus bus = new Bus(vertx, 1, 1);
         done(vertx.deployVerticle(new Shard(bus)));
         List<Context> seen = new CopyOnWriteArrayList<>();
@@ -60,7 +60,7 @@ final class BusTest {
     }
 
     @Test
-    void whoAsksHearsOfAReceiverThatThrows(Vertx vertx) throws Exception {
+    void aSenderGetsTheExceptionOfTheReceiver(Vertx vertx) throws Exception {
         Bus bus = new Bus(vertx, 1, 1);
         IllegalStateException bug = new IllegalStateException("as a mistake in a handler would");
         done(bus.serveLog(0, call -> {

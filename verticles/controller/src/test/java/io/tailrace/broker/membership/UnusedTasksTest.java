@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class UnusedTasksTest {
 
     @Test
-    void nothingLooksTenTimesASecondForFuturesThatNobodyHas() throws IOException {
+    void nothingLooksTenTimesASecondForUnusedFutures() throws IOException {
         int port = FreePorts.one();
         HazelcastInstance member = Hazelcast.newHazelcastInstance(HazelcastMembership.configure(
                 new MembershipConfig(1, "unused", "127.0.0.1", "127.0.0.1", port, List.of("127.0.0.1:" + port)),

@@ -80,7 +80,7 @@ class AwaitedNodesTest {
     }
 
     @Test
-    void nobodyWaitsForANodeThatIsFenced() {
+    void noRequestWaitsForAFencedNode() {
         images.show(node(7, false, false));
         Future<String> waits = asked();
 
@@ -91,7 +91,7 @@ class AwaitedNodesTest {
     }
 
     @Test
-    void nobodyWaitsForAnEarlierStartOfANode() {
+    void noRequestWaitsForAnEarlierStartOfANode() {
         images.show(node(7, false, false));
         Future<String> waits = asked();
 
@@ -101,7 +101,7 @@ class AwaitedNodesTest {
     }
 
     @Test
-    void nobodyWaitsForANodeThatWasRemoved() {
+    void noRequestWaitsForARemovedNode() {
         images.show(node(7, false, false));
         Future<String> waits = asked();
 

@@ -66,7 +66,7 @@ class KeptVoteTest {
     }
 
     @Test
-    void isNotToldBeforeItIsWritten() throws IOException {
+    void isNotAnnouncedBeforeItIsWritten() throws IOException {
         KeptVote vote = votedFor(7, "b");
 
         assertThatThrownBy(() -> vote.keep(8, "c"))

@@ -71,7 +71,7 @@ class SnapshotFolderTest {
     }
 
     @Test
-    void tellsOfTheNewestThatThisNodeHasTaken() throws IOException {
+    void reportsTheNewestThatThisNodeHasTaken() throws IOException {
         folder.init(storage);
         folder.updateLatestSnapshot(info(written(7), 7));
         assertThat(folder.getLatestSnapshot().getIndex()).isEqualTo(7);

@@ -334,8 +334,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void failed(OpenConnection here, InFlightRequest request, AbstractRequest parsed, Throwable failure) {
-        boolean isToldAlready = closing && ErrorResponses.isExpected(failure);
-        if (!GracefulClose.isRefusal(failure) && !isToldAlready) {
+        boolean isLoggedAlready = closing && ErrorResponses.isExpected(failure);
+        if (!GracefulClose.isRefusal(failure) && !isLoggedAlready) {
             services.failed(request, failure);
         }
         ApiMessage response = ErrorResponses.response(parsed, failure);
@@ -347,7 +347,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void finished(OpenConnection here, InFlightRequest request, ApiMessage response) {
-        if (request.isToldByHangingUp(response)) {
+        if (request.isReportedByClosing(response)) {
             close(here.channel());
         }
         request.answer(encode(here, request, response));

@@ -127,7 +127,7 @@ final class InFlightRequest {
     }
 
     /** Whether the error in {@code response} can only be reported by closing the connection. A bare token has no error field. */
-    boolean isToldByHangingUp(ApiMessage response) {
+    boolean isReportedByClosing(ApiMessage response) {
         return bareToken && ((SaslAuthenticateResponseData) response).errorCode() != Errors.NONE.code();
     }
 

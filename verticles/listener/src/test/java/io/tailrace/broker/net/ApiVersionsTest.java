@@ -95,7 +95,7 @@ final class ApiVersionsTest {
     }
 
     @Test
-    void tellsFeaturesAndHidesLevelZeroFromOldClients() throws IOException {
+    void listsFeaturesAndHidesLevelZeroFromOldClients() throws IOException {
         RawClient client = broker.connect();
         client.send(ApiKeys.API_VERSIONS, 3, 1, request());
         client.send(ApiKeys.API_VERSIONS, 4, 2, request());

@@ -66,7 +66,7 @@ final class HeapShareTest {
     }
 
     @Test
-    void wakesWhoWasRefusedWhenThereIsAllThatHeWanted() {
+    void wakesARefusedRequestWhenAllItNeedsIsFree() {
         one.begin();
         one.payAnswer(20 * MIB);
         long taken = one.handOver(0, 20 * MIB);

@@ -82,7 +82,7 @@ final class KafkaWebSocketsTest {
     }
 
     @Test
-    void saysGoodbyeToThoseWhoAreQuietWhenItStops() throws Exception {
+    void closesQuietConnectionsProperlyWhenItStops() throws Exception {
         serve(ConnectionRules.defaults());
         WebSocketWire wire = open();
         wire.send(frame(1));

@@ -133,7 +133,7 @@ final class PipeliningTest {
     }
 
     @Test
-    void hangsUpWhenFailureCannotBeTold() throws Exception {
+    void closesTheConnectionWhenAFailureHasNoResponse() throws Exception {
         RawClient client = broker.connect();
         client.send(ApiKeys.PRODUCE, 9, 1, produce(-1));
 

@@ -61,7 +61,7 @@ final class RequestBudgetTest {
     }
 
     @Test
-    void wakesAtOnceWhomRoomWasMadeForMeanwhile() {
+    void wakesAWaiterAtOnceIfRoomWasMadeMeanwhile() {
         budget.charge(100);
         budget.release(1);
 

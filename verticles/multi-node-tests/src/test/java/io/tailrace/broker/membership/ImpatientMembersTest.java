@@ -30,7 +30,7 @@ class ImpatientMembersTest {
     }
 
     @Test
-    void memberOfAnEarlierReleaseHearsMoreOftenThanHazelcastWouldTellIt() throws IOException {
+    void memberOfAnEarlierReleaseGetsMoreHeartbeatsThanHazelcastWouldSend() throws IOException {
         List<Integer> ports = List.of(FreePorts.one(), FreePorts.one());
         Config silent = config(1, ports);
         silent.setProperty(ClusterProperty.HEARTBEAT_INTERVAL_SECONDS.getName(), "3600");

@@ -253,7 +253,7 @@ class DirectMembershipTest {
     }
 
     @Test
-    void whatNobodyListensForFailsLongBeforeItsTime() throws Exception {
+    void aMessageWithoutAConsumerFailsLongBeforeItsTimeout() throws Exception {
         Node one = start(1);
         Node two = start(2);
         allKnowAll();

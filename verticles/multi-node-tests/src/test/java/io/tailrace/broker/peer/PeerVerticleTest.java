@@ -101,7 +101,7 @@ class PeerVerticleTest {
     }
 
     @Test
-    void tellsTheOtherSidesFailure() throws Exception {
+    void returnsTheOtherSidesFailure() throws Exception {
         server.serve(0, request -> Future.failedFuture("not today"));
         await(vertx.deployVerticle(server));
         PeerVerticle client = client(SECRET);
@@ -112,7 +112,7 @@ class PeerVerticleTest {
     }
 
     @Test
-    void refusesWhoDoesNotKnowTheSecret() throws Exception {
+    void rejectsANodeWithoutTheSecret() throws Exception {
         boolean[] reached = {false};
         server.serve(0, request -> {
             reached[0] = true;

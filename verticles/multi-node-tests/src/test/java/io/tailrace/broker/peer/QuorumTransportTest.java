@@ -64,7 +64,7 @@ class QuorumTransportTest {
     }
 
     @Test
-    void tellsOfANodeWhereNobodyListens() throws Exception {
+    void reportsANodeThatRefusesConnections() throws Exception {
         int port = FreePorts.one();
         QuorumTransport transport = transport();
         assertThatThrownBy(() -> transport.call(7, "127.0.0.1:" + port, Kind.APPEND_ENTRIES, new byte[1]))
@@ -99,7 +99,7 @@ class QuorumTransportTest {
 
     /** It may hang, or be cut off: whether its heartbeats still come is for others to judge. */
     @Test
-    void tellsOfANodeThatIsSilentToALeader() throws Exception {
+    void reportsANodeThatIsSilentToALeader() throws Exception {
         QuorumTransport transport = transport();
         try (ServerSocket hangs = new ServerSocket(0)) {
             String address = "127.0.0.1:" + hangs.getLocalPort();

@@ -75,7 +75,7 @@ class QuorumMembersTest {
 
     /** Its name comes first, but the other one would refuse it, and have spent its own chance by that. */
     @Test
-    void whoLacksTheEndOfTheLogLetsTheOtherGoFirst() throws Exception {
+    void aVoterWithAShorterLogLetsTheOtherGoFirst() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir, 600_000)) {
             quorum.startOneAndThoseThatMayJoin(3);
             quorum.admit(2, 3);
@@ -228,7 +228,7 @@ class QuorumMembersTest {
      * election timeout is not missed, so that timeout is shorter here than the stop of a node.
      */
     @Test
-    void anObserverThatDiedKeepsNobodyElseOut() throws Exception {
+    void aDeadObserverBlocksNoOtherNode() throws Exception {
         try (TestQuorum quorum = new TestQuorum(dir, 500)) {
             quorum.startOneAndThoseThatMayJoin(5);
             for (int node = 2; node <= 4; node++) {

@@ -162,7 +162,7 @@ class CopyingTest {
     }
 
     @Test
-    void aThrottledLeaderLetsTheMovingReplicaWaitAndNobodyElse() {
+    void aThrottledLeaderDelaysOnlyTheMovingReplica() {
         aThrottledMoveWaits(1, "leader.replication.throttled.rate", "leader.replication.throttled.replicas", "0:1");
     }
 
@@ -262,7 +262,7 @@ class CopyingTest {
     }
 
     @Test
-    void aDeletionWaitsNoLongerThanItMayAndForNobodyDead() {
+    void aDeletionWaitsNoLongerThanItMayAndNotForDeadNodes() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, NODES, 2), 0);
         append(1, key, 0, 10);
         eventually(() -> NODES.stream().allMatch(node -> isAt(node, key, 10)));
@@ -380,7 +380,7 @@ class CopyingTest {
     }
 
     @Test
-    void aConsumerThatWaitsForTheFirstRecordIsToldToLookAgain() {
+    void aConsumerThatWaitsForTheFirstRecordIsWoken() {
         PartitionKey key = PartitionKey.of(controller.createTopic(TOPIC, List.of(1), 1), 0);
         Future<Read.Reply> waiting = nodes.get(1).poll(key, 60_000);
         assertThat(nodes.get(1).described(key)).isEmpty();

@@ -219,7 +219,7 @@ class LinkReplicaTransportTest {
     }
 
     @Test
-    void whoDoesNotKnowTheSecretGetsNothing() throws Exception {
+    void aNodeWithoutTheSecretGetsNothing() throws Exception {
         connectedFollower();
         Node stranger = follower("another secret");
         assertThatThrownBy(() -> done(stranger.fetch(PATIENCE_MS))).hasMessageContaining("refuses this node");
@@ -227,7 +227,7 @@ class LinkReplicaTransportTest {
     }
 
     @Test
-    void aNodeThatNobodyKnowsIsNotWaitedFor() throws Exception {
+    void anUnknownNodeIsNotWaitedFor() throws Exception {
         Node lost = new Node(leaderPort, Optional.empty());
         assertThatThrownBy(() -> done(lost.fetch(10 * PATIENCE_MS)))
                 .hasMessageContaining("nobody knows where node 1 is");
@@ -261,7 +261,7 @@ class LinkReplicaTransportTest {
     }
 
     @Test
-    void theEndOfServingIsToldWhereItServed() throws Exception {
+    void theEndOfServingIsReportedWhereItServed() throws Exception {
         Node follower = connectedFollower();
         Future<Answer> waiting = follower.fetch(PATIENCE_MS);
         Asked question = nextAsked();

@@ -103,7 +103,7 @@ class ScrubTest {
 
     /** At one byte a second the first answer, which may hold 1 MiB, is owed for days. */
     @Test
-    void aSpoiledCopyIsReplacedAtThePaceOfTheScrubAndHoldsUpNobodyElse() throws Exception {
+    void aCorruptCopyIsReplacedAtThePaceOfTheScrubAndDelaysNoOther() throws Exception {
         crash(3);
         TestNode slow = new TestNode(3, directory.resolve("node-3"), controller);
         nodes.put(3, slow);

@@ -46,7 +46,7 @@ public final class MemberConnections {
         Set<Member> members = heardOn.get(connectionId);
         if (members == null) {
             // It closed while the answer was on its way, as that of a join can be for long.
-            tell(member);
+            report(member);
         } else if (!Long.valueOf(connectionId).equals(lastHeardOn.put(member, connectionId))) {
             members.add(member);
         }
@@ -60,12 +60,12 @@ public final class MemberConnections {
         }
         for (Member member : members) {
             if (lastHeardOn.remove(member, connectionId)) {
-                tell(member);
+                report(member);
             }
         }
     }
 
-    private void tell(Member member) {
+    private void report(Member member) {
         // No request waits for the answer. If this node is not the coordinator, there is nothing to do.
         Future<GroupReply> unused = groups.ask(new MemberDisconnected(member.groupId(), member.memberId(), graceMs));
     }

@@ -91,7 +91,7 @@ final class DirectoryMoves {
 
     /** Copies the next piece, unless one is being copied or there is none. To be called now and then, between turns. */
     void step() {
-        tell();
+        report();
         if (copying || isWaiting || stopping || partitions.brokerEpoch() < 0) {
             return; // before the node is registered, its image may lack the throttle
         }
@@ -137,7 +137,7 @@ final class DirectoryMoves {
         });
     }
 
-    private void tell() {
+    private void report() {
         for (LogMoves.Ended move : moves().takeEnded()) {
             if (move.fault() == null) {
                 LOG.info("{}: the log is in {} now", move.partition(), move.directory());

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FollowedPartitions {
 
-    private final Set<HostedPartition> untold = new LinkedHashSet<>();
+    private final Set<HostedPartition> unsent = new LinkedHashSet<>();
     private int sent;
 
     /**
@@ -19,31 +19,31 @@ final class FollowedPartitions {
      *
      * @param to null if it is no copy
      */
-    static void place(HostedPartition partition, @Nullable FollowedPartitions to, boolean isTold) {
+    static void place(HostedPartition partition, @Nullable FollowedPartitions to, boolean isPositionSent) {
         FollowedPartitions from = partition.copies();
-        if (from == to && (to == null || partition.isTold() == isTold)) {
+        if (from == to && (to == null || partition.isPositionSent() == isPositionSent)) {
             return;
         }
         if (from != null) {
-            if (partition.isTold()) {
+            if (partition.isPositionSent()) {
                 from.sent--;
             } else {
-                from.untold.remove(partition);
+                from.unsent.remove(partition);
             }
         }
         if (to != null) {
-            if (isTold) {
+            if (isPositionSent) {
                 to.sent++;
             } else {
-                to.untold.add(partition);
+                to.unsent.add(partition);
             }
         }
-        partition.copies(to, isTold);
+        partition.copies(to, isPositionSent);
     }
 
     /** In the order in which they came. */
-    Set<HostedPartition> untold() {
-        return untold;
+    Set<HostedPartition> unsent() {
+        return unsent;
     }
 
     int sent() {

@@ -77,12 +77,12 @@ final class Followers {
         if (turn.unanswered() != CopySession.Unanswered.KEPT
                 && copies(turn.leaderId()).sent() > 0) {
             boolean isFailure = turn.unanswered() == CopySession.Unanswered.FAILED;
-            partitions.all().forEach(it -> tellAgain(it, turn.leaderId(), isFailure, nowMs));
+            partitions.all().forEach(it -> sendAgain(it, turn.leaderId(), isFailure, nowMs));
         }
         waiting.add(new Waiting(call, turn.leaderId()));
     }
 
-    private void tellAgain(HostedPartition partition, int leaderId, boolean isFailure, long nowMs) {
+    private void sendAgain(HostedPartition partition, int leaderId, boolean isFailure, long nowMs) {
         FetchPosition asked = partition.follower().asked();
         if (asked != null && partition.follower().leaderId() == leaderId) {
             step(partition, isFailure ? new FollowerEvent.Unanswered(asked) : new FollowerEvent.Recalled(), nowMs);
@@ -208,7 +208,7 @@ final class Followers {
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
             Waiting turn = all.next();
             FollowedPartitions copies = copies(turn.leaderId);
-            if (copies.untold().stream().noneMatch(Followers::isBusy)) {
+            if (copies.unsent().stream().noneMatch(Followers::isBusy)) {
                 all.remove();
                 // What cannot be opened yet is looked for again.
                 long retryAtMs = partitions.unopened().isEmpty() ? Long.MAX_VALUE : nowMs + Housekeeping.CLEAN_UP_MS;
@@ -223,11 +223,11 @@ final class Followers {
 
     private FollowerTurn.Reply reply(ShardLog shardLog, FollowedPartitions copies, long latestMs, long nowMs) {
         int kept = copies.sent();
-        List<HostedPartition> untold = List.copyOf(copies.untold());
-        List<FollowerTurn.Position> positions = new ArrayList<>(untold.size());
+        List<HostedPartition> unsent = List.copyOf(copies.unsent());
+        List<FollowerTurn.Position> positions = new ArrayList<>(unsent.size());
         long retryAtMs = latestMs;
         int place = 0;
-        for (HostedPartition partition : untold) {
+        for (HostedPartition partition : unsent) {
             if (!partition.log().hasRoomForCopies(nowMs)) {
                 // A position that is sent makes the leader wait for this replica.
                 retryAtMs = Math.min(retryAtMs, nowMs + Housekeeping.CLEAN_UP_MS);

@@ -46,9 +46,10 @@ final class HostedPartition {
     /** What is copied from the same leader; null while this is no copy. Kept by {@link FollowedPartitions}. */
     private @Nullable FollowedPartitions copies;
 
-    private boolean told;
+    /** Whether the leader has the position of this copy, and has not responded yet. */
+    private boolean positionSent;
 
-    /** Whether batches of the leader are staged, of which the machine is to hear when they are written. */
+    /** Whether batches of the leader are staged; the machine gets an event when they are written. */
     private boolean copying;
 
     private boolean corrupt;
@@ -62,7 +63,7 @@ final class HostedPartition {
     private @Nullable ClientTraffic traffic;
 
     /** By follower; null unless consumers read from followers. */
-    private @Nullable Map<Integer, Long> toldHighWatermark;
+    private @Nullable Map<Integer, Long> sentHighWatermark;
 
     /** Whether this partition is on the list of those that the current turn touched. */
     private boolean touched;
@@ -97,18 +98,18 @@ final class HostedPartition {
 
     /** Whether the follower does not know of the high watermark yet. */
     boolean isNewsTo(int followerId) {
-        Map<Integer, Long> told = toldHighWatermark;
-        return told == null || told.getOrDefault(followerId, -1L) < leader.highWatermark();
+        Map<Integer, Long> sent = sentHighWatermark;
+        return sent == null || sent.getOrDefault(followerId, -1L) < leader.highWatermark();
     }
 
     /** The follower gets the high watermark with a response. */
-    void told(int followerId) {
-        Map<Integer, Long> told = toldHighWatermark;
-        if (told == null) {
-            told = new HashMap<>(4);
-            toldHighWatermark = told;
+    void highWatermarkSent(int followerId) {
+        Map<Integer, Long> sent = sentHighWatermark;
+        if (sent == null) {
+            sent = new HashMap<>(4);
+            sentHighWatermark = sent;
         }
-        told.put(followerId, leader.highWatermark());
+        sent.put(followerId, leader.highWatermark());
     }
 
     /** Something in the log is corrupt. */
@@ -222,13 +223,13 @@ final class HostedPartition {
         return copies;
     }
 
-    boolean isTold() {
-        return told;
+    boolean isPositionSent() {
+        return positionSent;
     }
 
-    void copies(@Nullable FollowedPartitions now, boolean isTold) {
+    void copies(@Nullable FollowedPartitions now, boolean isPositionSent) {
         copies = now;
-        told = isTold;
+        positionSent = isPositionSent;
     }
 
     void copied(int bytes) {

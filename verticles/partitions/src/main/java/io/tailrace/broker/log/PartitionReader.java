@@ -154,7 +154,7 @@ final class PartitionReader {
 
     private Read.Result read(HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict) {
         if (followersServe && request.follower() != null) {
-            partition.told(request.follower().nodeId());
+            partition.highWatermarkSent(request.follower().nodeId());
         }
         try {
             return switch (verdict) {

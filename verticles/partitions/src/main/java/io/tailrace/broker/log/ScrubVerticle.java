@@ -155,7 +155,7 @@ public final class ScrubVerticle extends VerticleBase {
 
     private void finish(Optional<Damage> damage, Found found, Optional<Damage> known, long pauseMs) {
         if (LogScrub.isSame(known, damage)) {
-            tell(found, damage.orElseThrow());
+            report(found, damage.orElseThrow());
         } else if (damage.isPresent() && known.isEmpty()) {
             later(pauseMs + SECOND_LOOK_MS, () -> begin(found, damage));
             return;
@@ -167,7 +167,7 @@ public final class ScrubVerticle extends VerticleBase {
         }
     }
 
-    private void tell(Found found, Damage damage) {
+    private void report(Found found, Damage damage) {
         LOG.error(
                 "topic={} partition={}: corrupt segment {} at position {}: {}",
                 found.partition().topic(),

@@ -64,8 +64,8 @@ final class Endings {
         int epoch = coordinator.leaderEpoch();
         inHand.computeIfAbsent(coordinator, first -> new HashSet<>()).add(transaction.transactionalId());
         gate.pass(() -> markers.write(transaction, epoch, () -> coordinator.leaderEpoch() == epoch))
-                .onSuccess(told -> {
-                    if (told) {
+                .onSuccess(written -> {
+                    if (written) {
                         report(coordinator, transaction);
                     } else {
                         drop(coordinator, transaction);

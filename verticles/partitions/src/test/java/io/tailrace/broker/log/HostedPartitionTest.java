@@ -48,7 +48,7 @@ class HostedPartitionTest {
 
     /** One entry for each transaction since the start would fill the heap of a busy node in minutes. */
     @Test
-    void transactionsThatEndedAreForgottenThoughNobodyReads() {
+    void endedTransactionsAreForgottenEvenWithoutReaders() {
         TestController controller = new TestController();
         controller.join(1, Uuid.randomUuid());
         TopicImage topic = controller.createTopic("paid", List.of(1), 1);

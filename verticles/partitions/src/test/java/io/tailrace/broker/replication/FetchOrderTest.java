@@ -19,7 +19,7 @@ class FetchOrderTest {
     private final FetchOrder order = new FetchOrder();
 
     @Test
-    void whoeverFoundNoRoomIsNextAlsoIfTheOthersAlwaysHaveMore() {
+    void aPartitionThatFoundNoRoomIsNextEvenIfTheOthersAlwaysHaveMore() {
         assertThat(fetch(5, 2)).containsExactly(0, 1, 2, 3, 4);
         assertThat(fetch(5, 2)).containsExactly(2, 3, 4, 0, 1);
         assertThat(fetch(5, 2)).containsExactly(4, 0, 1, 2, 3);

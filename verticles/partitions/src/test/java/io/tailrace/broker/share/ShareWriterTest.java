@@ -45,7 +45,7 @@ class ShareWriterTest {
     }
 
     @Test
-    void tellsWhenItIsWritten() {
+    void reportsWhenItIsWritten() {
         accept();
         coordinator.complete(ShareStateAnswer.refused(Errors.NONE, ""));
         assertThat(told).containsExactly(Errors.NONE);

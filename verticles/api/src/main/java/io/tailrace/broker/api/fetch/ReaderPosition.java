@@ -17,7 +17,7 @@ public final class ReaderPosition {
     private int lastFetchedEpoch;
     private @Nullable PartitionKey key;
     private Read.@Nullable Part part;
-    private long toldHighWatermark = -1;
+    private long sentHighWatermark = -1;
     private long toldLogStartOffset = -1;
 
     ReaderPosition(FetchTarget target, FetchPartition wanted) {
@@ -54,9 +54,9 @@ public final class ReaderPosition {
         boolean news = !result.records().isEmpty()
                 || result.diverging() != null
                 || result.error() != Errors.NONE
-                || result.highWatermark() != toldHighWatermark
+                || result.highWatermark() != sentHighWatermark
                 || result.logStartOffset() != toldLogStartOffset;
-        toldHighWatermark = result.error() == Errors.NONE ? result.highWatermark() : -1;
+        sentHighWatermark = result.error() == Errors.NONE ? result.highWatermark() : -1;
         toldLogStartOffset = result.logStartOffset();
         return news;
     }

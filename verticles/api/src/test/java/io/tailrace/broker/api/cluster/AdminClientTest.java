@@ -145,7 +145,7 @@ class AdminClientTest {
     }
 
     @Test
-    void tellsOfEachTopicWhetherItWasCreated() throws Exception {
+    void reportsForEachTopicWhetherItWasCreated() throws Exception {
         createT(1);
         Map<String, KafkaFuture<Void>> results = admin.createTopics(List.of(
                         new NewTopic("good", 1, (short) 1),

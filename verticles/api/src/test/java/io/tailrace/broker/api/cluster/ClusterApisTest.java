@@ -141,7 +141,7 @@ class ClusterApisTest {
     }
 
     @Test
-    void changesAFeatureLevelOrTellsWhyNot() {
+    void changesAFeatureLevelOrReturnsTheReason() {
         UpdateFeaturesResponseData raised = update(2, "metadata.version", 29, UpgradeType.SAFE_DOWNGRADE);
         assertThat(raised.errorCode()).isZero();
         assertThat(controller.image().features()).containsEntry("metadata.version", (short) 29);

@@ -275,7 +275,7 @@ class ConfigApisTest {
     }
 
     @Test
-    void refusesAKeyToldTwiceAndAMissingValue() {
+    void refusesARepeatedKeyAndAMissingValue() {
         AlterConfigsResource twice = resource(Type.TOPIC, "t", "retention.ms", OpType.SET, "1");
         twice.configs()
                 .add(new AlterableConfig()

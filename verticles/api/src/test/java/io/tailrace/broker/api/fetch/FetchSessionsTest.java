@@ -102,7 +102,7 @@ class FetchSessionsTest {
     }
 
     @Test
-    void tellsAnIncrementalReaderOnlyWhatChanged() {
+    void returnsOnlyChangesToAnIncrementalReader() {
         int id = sessions.begin(request(0, 0, 0, 1), true, 0).sessionId();
         FetchPlan first = sessions.begin(request(id, 1), true, 0);
         assertThat(first.told(new Read.Result[] {at(5), at(7)})).containsExactly(true, true);
@@ -115,7 +115,7 @@ class FetchSessionsTest {
     }
 
     @Test
-    void tellsThatAnErrorIsOver() {
+    void reportsThatAnErrorIsOver() {
         int id = sessions.begin(request(0, 0, 0), true, 0).sessionId();
         FetchPlan failed = sessions.begin(request(id, 1), true, 0);
         assertThat(failed.told(new Read.Result[] {Read.Result.refused(Errors.NOT_LEADER_OR_FOLLOWER)}))

@@ -34,19 +34,19 @@ class ReadReplicasTest {
     }
 
     @Test
-    void keepsAReaderThatIsNearTheLeaderOrNobodyOrSaysNothing() {
+    void keepsAReaderThatIsNearTheLeaderOrNearNoReplicaOrNamesNoRack() {
         assertThat(preferred(1, "rack1")).isEmpty();
         assertThat(preferred(1, "elsewhere")).isEmpty();
         assertThat(preferred(1, "")).isEmpty();
     }
 
     @Test
-    void aFollowerSendsNobodyOn() {
+    void aFollowerRedirectsNoConsumer() {
         assertThat(preferred(2, "rack3")).isEmpty();
     }
 
     @Test
-    void sendsNobodyToAReplicaThatIsOutOfSync() {
+    void redirectsNoConsumerToAReplicaThatIsOutOfSync() {
         controller.fence(3, true);
         assertThat(preferred(1, "rack3")).hasValue(4);
         controller.fence(4, true);

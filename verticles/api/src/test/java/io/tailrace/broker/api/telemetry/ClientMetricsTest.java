@@ -28,7 +28,7 @@ class ClientMetricsTest {
     }
 
     @Test
-    void tellsWhatAClientPushedUnderNamesThatAreNeverTheNodesOwn() {
+    void reportsPushedMetricsUnderNamesThatAreNeverTheNodesOwn() {
         push(
                 CLIENT,
                 0,
@@ -82,7 +82,7 @@ class ClientMetricsTest {
     }
 
     @Test
-    void aSeriesThatComesTwiceIsToldOnce() {
+    void aSeriesThatComesTwiceIsReportedOnce() {
         push(CLIENT, 0, sample("a.b", Map.of(), 1), sample("a-b", Map.of(), 2));
         assertThat(clients.text(1).lines().filter(line -> !line.startsWith("#")))
                 .hasSize(1);

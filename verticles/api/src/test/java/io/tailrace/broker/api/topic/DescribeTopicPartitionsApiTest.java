@@ -80,7 +80,7 @@ class DescribeTopicPartitionsApiTest {
     }
 
     @Test
-    void tellsTopicsAskedForByNameEvenIfTheyAreNotThere() {
+    void listsTopicsAskedForByNameEvenIfTheyAreMissing() {
         assertThat(pages(Authorizer.allowAll(), 2, "c", "absent", "a", "a b"))
                 .containsExactly("a0 a1", "a2 a b INVALID_TOPIC_EXCEPTION absent UNKNOWN_TOPIC_OR_PARTITION c0");
     }
@@ -94,7 +94,7 @@ class DescribeTopicPartitionsApiTest {
     }
 
     @Test
-    void tellsLeadersEpochsAndEligibleLeaderReplicas() {
+    void returnsLeadersEpochsAndEligibleLeaderReplicas() {
         DescribeTopicPartitionsResponseData response = Asking.ask(api(Authorizer.allowAll()), 0, request(10, "c"));
         var topic = response.topics().find("c");
         assertThat(topic.topicAuthorizedOperations()).isEqualTo(0b1101_1111_1000);

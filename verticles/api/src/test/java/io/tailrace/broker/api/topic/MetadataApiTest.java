@@ -81,7 +81,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void tellsATopicOnceHoweverOftenItIsAskedFor() {
+    void listsATopicOnceHoweverOftenItIsAskedFor() {
         create("a");
         MetadataApi api = api(Authorizer.allowAll(), false);
         MetadataResponseData response = Asking.ask(api, 9, topics("a", "none", "a", "none", "a"));
@@ -102,7 +102,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void tellsAnUnadvertisedNodeUnderTheAddressTheClientDialled() {
+    void listsAnUnadvertisedNodeUnderTheAddressTheClientDialled() {
         MetadataResponseData response = Asking.ask(api(), 13, topics());
         MetadataResponseBroker node = response.brokers().find(1);
         assertThat(node.host() + ":" + node.port()).isEqualTo("127.0.0.1:9092");
@@ -112,7 +112,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void tellsAdvertisedAddressesOfTheListenerThatTheClientCameInBy() {
+    void returnsTheAdvertisedAddressesOfTheClientsListener() {
         controller.addNode(
                 2, new Endpoint("OTHER", "PLAINTEXT", "no", 1), new Endpoint("PLAINTEXT", "PLAINTEXT", "two", 92));
         controller.addNode(3, new Endpoint("OTHER", "PLAINTEXT", "no", 1));
@@ -123,7 +123,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void createsAMissingTopicAndTellsItsLeadersAtOnce() {
+    void createsAMissingTopicAndReturnsItsLeadersAtOnce() {
         MetadataResponseData response = Asking.ask(api(), 13, topics("new").setAllowAutoTopicCreation(true));
         MetadataResponseTopic topic = response.topics().find("new");
         assertThat(topic.errorCode()).isZero();
@@ -161,7 +161,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void tellsWhyATopicCouldNotBeCreated() {
+    void returnsWhyATopicCouldNotBeCreated() {
         create("with.dot");
         MetadataResponseData response = Asking.ask(api(), 13, topics("with_dot").setAllowAutoTopicCreation(true));
         assertThat(error(response, "with_dot")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
@@ -244,7 +244,7 @@ class MetadataApiTest {
     }
 
     @Test
-    void tellsAuthorisedOperationsOnRequest() {
+    void returnsAuthorisedOperationsOnRequest() {
         create("a");
         MetadataRequestData request =
                 topics("a").setIncludeTopicAuthorizedOperations(true).setIncludeClusterAuthorizedOperations(true);

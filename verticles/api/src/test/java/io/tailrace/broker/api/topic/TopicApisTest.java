@@ -111,7 +111,7 @@ class TopicApisTest {
     }
 
     @Test
-    void tellsTheNewTopicsIdSizeAndWholeConfiguration() {
+    void returnsTheNewTopicsIdSizeAndWholeConfiguration() {
         CreatableTopic topic = topic("a", 3);
         topic.configs().add(new CreatableTopicConfig().setName("retention.ms").setValue("5"));
         CreatableTopicResult result = create(create(topic)).topics().find("a");
@@ -146,7 +146,7 @@ class TopicApisTest {
     }
 
     @Test
-    void createsOnlyWhatItsSenderMayCreateAndTellsConfigsOnlyToWhoMaySeeThem() {
+    void createsOnlyPermittedTopicsAndReturnsOnlyPermittedConfigs() {
         Authorizer authorizer = (principal, host, operation, type, name) -> switch (operation) {
             case CREATE -> type == ResourceType.TOPIC && name.startsWith("mine");
             case DESCRIBE_CONFIGS -> name.equals("mine-1");
@@ -193,7 +193,7 @@ class TopicApisTest {
     }
 
     @Test
-    void deletesNothingThatIsToldTwice() {
+    void deletesNothingThatIsNamedTwice() {
         create(create(topic("a", 1)));
         DeleteTopicsResponseData response =
                 delete(Authorizer.allowAll(), 4, new DeleteTopicsRequestData().setTopicNames(List.of("a", "a")));
@@ -202,7 +202,7 @@ class TopicApisTest {
     }
 
     @Test
-    void hidesTheNameBehindAnIdFromWhoMayNotDescribeIt() {
+    void hidesTheNameOfAnIdFromAUserThatMayNotDescribeIt() {
         create(create(topic("a", 1), topic("b", 1)));
         List<DeleteTopicState> ids = List.of(
                 byId(controller.image().topic("a").orElseThrow().id()),
@@ -243,7 +243,7 @@ class TopicApisTest {
     }
 
     @Test
-    void addsPartitionsAndTellsEveryTopicOfTheRequest() {
+    void addsPartitionsAndAnswersForEveryTopicOfTheRequest() {
         create(create(topic("a", 1), topic("b", 1), topic("c", 3), topic("d", 1)));
         Authorizer authorizer = Asking.denying(ResourceType.TOPIC, Set.of("d"), ALTER);
         CreatePartitionsResponseData response = extend(
