@@ -193,7 +193,7 @@ final class ConsolePagesIT {
         browser.type(Keys.chord(Keys.CONTROL, "k"));
         browser.type("pay");
         browser.until(
-                "the topic, which a reader of the screen is told",
+                "the topic, which a screen reader announces",
                 () -> (Boolean)
                         browser.run(
                                 "return document.getElementById(document.activeElement.getAttribute('aria-activedescendant'))?.textContent.startsWith('payments') === true"));
@@ -277,6 +277,8 @@ final class ConsolePagesIT {
                             .partitionsToOffsetAndMetadata()
                             .get())
                     .containsOnlyKeys(new TopicPartition("payments", 0));
+            // Other tests check the order of all groups.
+            admin.deleteConsumerGroups(List.of("newcomer")).all().get();
         }
     }
 
