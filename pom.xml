@@ -25,9 +25,13 @@
     <module>cluster</module>
     <module>schemas</module>
     <module>verticles/listener</module>
+    <module>verticles/runtime</module>
     <module>verticles/controller</module>
+    <module>verticles/peers</module>
     <module>verticles/partitions</module>
+    <module>verticles/coordinators</module>
     <module>verticles/api</module>
+    <module>verticles/backup</module>
     <module>verticles/multi-node-tests</module>
     <module>websocket-gateway</module>
     <module>client</module>
@@ -36,6 +40,8 @@
     <module>client-schemas</module>
     <module>test-kit</module>
     <module>cli</module>
+    <module>verticles/mirror</module>
+    <module>verticles/registry</module>
     <module>verticles</module>
     <module>test-kit/node</module>
     <module>test-kit/quarkus</module>
@@ -146,7 +152,13 @@
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-partitions</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-peers</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-coordinators</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-backup</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-mirror</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-registry</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-websocket-gateway</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId><version>${project.version}</version></dependency>

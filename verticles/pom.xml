@@ -22,9 +22,15 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-peers</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-partitions</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-coordinators</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-api</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-backup</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-mirror</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-registry</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-websocket-gateway</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version><classifier>${client.classifier}</classifier></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cli</artifactId></dependency>

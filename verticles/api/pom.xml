@@ -19,8 +19,9 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-partitions</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-coordinators</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId></dependency>

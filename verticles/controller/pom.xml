@@ -12,15 +12,14 @@
   </parent>
   <artifactId>tailrace-controller</artifactId>
   <name>Tailrace controller</name>
-  <description>How nodes form a cluster: bus, peers, membership, the metadata quorum and the way to ask its leader.</description>
+  <description>The metadata quorum, the controller and its clients.</description>
 
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
-    <dependency><groupId>io.vertx</groupId><artifactId>vertx-hazelcast</artifactId></dependency>
-    <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>

@@ -12,18 +12,20 @@
   </parent>
   <artifactId>tailrace-partitions</artifactId>
   <name>Tailrace partitions</name>
-  <description>What a node hosts: the logs of its partitions, their replication, and the coordinators that live on them.</description>
+  <description>The logs of the partitions that a node hosts, and their replication.</description>
 
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-log-store</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-peers</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

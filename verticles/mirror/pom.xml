@@ -1,0 +1,35 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- SPDX-License-Identifier: Apache-2.0 -->
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tailrace</groupId>
+    <artifactId>tailrace-parent</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>tailrace-mirror</artifactId>
+  <name>Tailrace mirror</name>
+  <description>Copies topics and groups from another cluster, and switches clients over.</description>
+
+  <dependencies>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-log-store</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-runtime</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-controller</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-coordinators</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-api</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-backup</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${project.version}</version><classifier>${client.classifier}</classifier></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
+    <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-listener</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
+  </dependencies>
+</project>
