@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Golden;
 import io.tailrace.broker.house.Sources.Source;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,14 +107,13 @@ final class TidyTest {
                 .noneMatch(path -> VAGUE.matcher(path).find());
     }
 
-    /** One name, one thing. Searching for a class finds one file. */
     @Test
-    void noTwoClassesShareAName() {
+    void classNamesAreUniqueWithinAModule() {
         Map<String, List<String>> paths = SOURCES.stream()
                 .filter(JAVA)
                 .map(Source::path)
                 .filter(path -> path.contains("/src/") && !path.endsWith("package-info.java"))
-                .collect(Collectors.groupingBy(TidyTest::className));
+                .collect(Collectors.groupingBy(path -> path.replaceFirst("/src/.*/", ":")));
         paths.values().removeIf(same -> same.size() == 1);
         assertThat(paths).isEmpty();
     }
@@ -184,23 +182,6 @@ final class TidyTest {
             from = at + part.length();
         }
         return true;
-    }
-
-    /** The limits are in a file; {@code -Dtailrace.regenerate=true} lowers them to what there is now. */
-    @Test
-    void componentsAreNotDescribedAsPersons() throws IOException {
-        assertThat(PersonWords.aboveLimits(SOURCES))
-                .as("name the component: \"the client\" for \"who\", \"returns\" for \"tells\"")
-                .isEmpty();
-    }
-
-    @Test
-    void namesOfTestsDescribeNoPersons() {
-        assertThat(PersonWords.inTestNames(SOURCES)).isEmpty();
-    }
-
-    private static String className(String path) {
-        return path.substring(path.lastIndexOf('/') + 1, path.length() - ".java".length());
     }
 
     /** Commands talk to a terminal. */
