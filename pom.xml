@@ -69,8 +69,9 @@
     <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
-    <logback.version>1.5.20</logback.version>
-    <jose4j.version>0.9.6</jose4j.version>
+    <logback.version>1.5.38</logback.version>
+    <snappy.version>1.1.10.12</snappy.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.0</jspecify.version>
     <re2j.version>1.8</re2j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -190,6 +191,7 @@
       <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><version>${jose4j.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
+      <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
