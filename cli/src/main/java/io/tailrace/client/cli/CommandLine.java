@@ -2,6 +2,7 @@
 package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.DidYouMean;
+import io.tailrace.client.cli.text.Json;
 import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.ArgumentFiles;
 import io.tailrace.client.cli.words.Help;
@@ -13,14 +14,19 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses and runs the commands of {@code tailrace}, except the broker's own and the bench, which picocli parses.
@@ -29,7 +35,18 @@ import org.apache.kafka.common.KafkaException;
  * @param version the version of Tailrace
  */
 public record CommandLine(
-        Map<String, String> elsewhere, Supplier<String> version, InputStream in, PrintStream out, PrintStream err) {
+        Map<String, String> elsewhere,
+        Supplier<String> version,
+        Map<String, String> environment,
+        InputStream in,
+        PrintStream out,
+        PrintStream err) {
+
+    /** Creates a command line with the environment of this process. */
+    public CommandLine(
+            Map<String, String> elsewhere, Supplier<String> version, InputStream in, PrintStream out, PrintStream err) {
+        this(elsewhere, version, System.getenv(), in, out, err);
+    }
 
     private static final int FAILED = 1;
     private static final int MISUSED = 2;
@@ -40,6 +57,7 @@ public record CommandLine(
             "produce",
             "consume",
             "groups",
+            "schemas",
             "nodes",
             "scale",
             "users",
@@ -67,6 +85,7 @@ public record CommandLine(
                         .toList();
             case "nodes", "node", "brokers" ->
                 Stream.concat(Nodes.verbs().stream(), Stream.of(Scale.drain())).toList();
+            case "schemas", "schema" -> Schemas.verbs();
             case "scale" -> Scale.verbs();
             case "users", "user" -> Users.verbs();
             case "rules", "rule", "acls", "acl" -> Rules.verbs();
@@ -113,7 +132,7 @@ public record CommandLine(
                     && typed.stream().anyMatch(word -> !List.of("-h", "--help").contains(word))) {
                 throw new MisuseException("which command?");
             }
-            out.println(asksForVersion ? version.get() : overview());
+            out.println(asksForVersion ? version(typed) : overview());
             return OptionalInt.of(0);
         }
         String subject = words.get(0);
@@ -121,7 +140,7 @@ public record CommandLine(
             return help(words.subList(1, words.size()));
         }
         if (subject.equals("version")) {
-            out.println(version.get());
+            out.println(version(typed));
             return OptionalInt.of(0);
         }
         List<Verb> verbs = ours(words);
@@ -137,11 +156,38 @@ public record CommandLine(
             return OptionalInt.of(0);
         }
         if (parsed.options().containsKey("--version")) {
-            out.println(version.get());
+            out.println(version(typed));
             return OptionalInt.of(0);
         }
-        TypedCommand call = new TypedCommand(parsed.verb(), parsed.words(), parsed.options(), in, out, err);
+        TypedCommand call =
+                new TypedCommand(parsed.verb(), parsed.words(), parsed.options(), withPassword(parsed), in, out, err);
         return OptionalInt.of(parsed.verb().work().run(call));
+    }
+
+    private String version(List<String> typed) {
+        String text = version.get();
+        if (!typed.contains("--json") && !typed.contains("-j")) {
+            return text;
+        }
+        Matcher parts = Pattern.compile("tailrace (\\S+)(?: commit (\\S+))?.*").matcher(text);
+        boolean hasParts = parts.matches();
+        Map<String, @Nullable String> object = new LinkedHashMap<>();
+        object.put("version", hasParts ? parts.group(1) : text);
+        object.put("commit", hasParts ? parts.group(2) : null);
+        object.put("java", Runtime.version().toString());
+        return Json.text(object);
+    }
+
+    /** Returns the environment. If {@code --login} lacks a password, asks for it on the terminal, once for the whole command. */
+    private Map<String, String> withPassword(Parser.Parsed parsed) {
+        List<String> logins = parsed.options().getOrDefault("--login", List.of());
+        if (logins.isEmpty() || logins.getLast().contains(":") || environment.containsKey(Server.PASSWORD)) {
+            return environment;
+        }
+        Map<String, String> completed = new HashMap<>(environment);
+        PasswordPrompt.ask("Password for " + logins.getLast() + ": ")
+                .ifPresent(password -> completed.put(Server.PASSWORD, password));
+        return completed;
     }
 
     /** A command from elsewhere may have verbs here that its second word names. */

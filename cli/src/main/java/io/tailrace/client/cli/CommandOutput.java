@@ -3,11 +3,17 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.cli.text.Json;
 import io.tailrace.client.cli.text.Table;
+import io.tailrace.client.cli.words.Option;
 import io.tailrace.client.cli.words.TypedCommand;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Prints the result of a successful command, as JSON if that is asked for. Each method returns exit code 0. */
 final class CommandOutput {
+
+    static final Option NAMES = Option.flag("--names", "only the names, one a line");
 
     private CommandOutput() {}
 
@@ -16,9 +22,26 @@ final class CommandOutput {
         return 0;
     }
 
-    /** One sentence about what was done. */
+    static int names(TypedCommand call, List<String> names) {
+        names.forEach(call.out()::println);
+        return 0;
+    }
+
+    /** Prints what was done. Users of profiles have several clusters, so for them it names the cluster too. */
     static int say(TypedCommand call, String done) {
-        call.out().println(call.has("--json") ? Json.text(Map.of("done", done)) : done);
+        Optional<String> cluster =
+                Profiles.chosen(call).map(profile -> Server.of(call).addresses());
+        if (call.has("--json")) {
+            Map<String, String> result = new LinkedHashMap<>();
+            result.put("done", done);
+            cluster.ifPresent(addresses -> result.put("server", addresses));
+            call.out().println(Json.text(result));
+        } else {
+            call.out()
+                    .println(done
+                            + cluster.map(addresses -> " (on " + addresses + ")")
+                                    .orElse(""));
+        }
         return 0;
     }
 }

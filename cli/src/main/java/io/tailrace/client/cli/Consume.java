@@ -36,18 +36,29 @@ final class Consume {
                         .elsewhere("-o --offset"),
                 Option.of("-p --partition", "N", "only this partition"),
                 Option.of("-K --key-separator", "TEXT", "print keys too, followed by this separator; \\t is a tab"),
+                Option.of(
+                        "--format",
+                        "TEMPLATE",
+                        "print each record like this: " + RecordTemplate.FIELDS
+                                + "; -f takes a template too, as in kcat"),
+                Option.flag("-d --decode", "print keys and values that name a schema as JSON"),
                 Option.of("-g --group", "NAME", "read as a member of this group, from its committed offsets"),
                 Option.of("-n --count", "N", "stop after this many records").elsewhere("-c --num --max-messages"),
                 Option.flag("--from-beginning", "start at the first record (the default)"),
-                Option.flag("-e --end", "stop at the current end of the topic")));
+                Option.flag("-e --end", "stop at the current end of the topic"),
+                Option.flag("--must-exist", "fail if the topic does not exist")));
     }
 
-    private static int run(TypedCommand call) {
-        RecordPrinter printer = new RecordPrinter(call);
+    private static int run(TypedCommand typed) {
+        TypedCommand call = withTemplates(typed);
         Server server = Server.of(call);
+        RecordPrinter printer = new RecordPrinter(call, new RecordDecoder(call, server));
         Map<String, String> properties = new HashMap<>(server.properties());
         String topic = call.word(0);
         try (Cluster cluster = server.cluster()) {
+            if (call.has("--must-exist")) {
+                Topics.known(cluster, topic);
+            }
             if (!call.has("--group")) {
                 read(call, cluster, printer);
                 return 0;
@@ -67,6 +78,17 @@ final class Consume {
                     printer);
         }
         return 0;
+    }
+
+    /** Moves a template from {@code -f} to {@code --format}. No position contains a percent sign. */
+    private static TypedCommand withTemplates(TypedCommand call) {
+        Map<String, List<String>> options = new HashMap<>(call.options());
+        options.remove("--from");
+        for (String value : call.all("--from")) {
+            options.put(value.contains("%") ? "--format" : "--from", List.of(value));
+        }
+        return new TypedCommand(
+                call.verb(), call.words(), options, call.environment(), call.in(), call.out(), call.err());
     }
 
     private static void read(TypedCommand call, Cluster cluster, RecordPrinter printer) {

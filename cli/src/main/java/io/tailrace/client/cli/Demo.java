@@ -47,7 +47,8 @@ final class Demo {
         options.put("--partitions", List.of("3"));
         options.put("--config", List.of("retention.ms=1d"));
         options.put("--if-not-exists", List.of());
-        TopicEdits.create(new TypedCommand(call.verb(), TOPICS, options, call.in(), call.out(), call.err()));
+        TopicEdits.create(
+                new TypedCommand(call.verb(), TOPICS, options, call.environment(), call.in(), call.out(), call.err()));
         call.out()
                 .println("Writing 40 records a second. Ctrl-C ends; tailrace topics delete " + String.join(" ", TOPICS)
                         + " removes them.");

@@ -40,7 +40,8 @@ final class Groups {
                         "groups",
                         "[GROUP]",
                         "Lists consumer groups, largest lag first. With a name: the member and the lag of each partition.",
-                        call -> call.words().isEmpty() ? list(call) : show(call)),
+                        call -> call.words().isEmpty() ? list(call) : show(call),
+                        CommandOutput.NAMES),
                 new Verb("groups list", "", "Lists consumer groups.", Groups::list),
                 new Verb("groups describe", "GROUP", "Shows the member and the lag of each partition.", Groups::show));
     }
@@ -49,6 +50,15 @@ final class Groups {
 
     private static int list(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
+            if (call.has("--names")) {
+                return CommandOutput.names(
+                        call,
+                        cluster.nodes().stream()
+                                .flatMap(node -> listed(cluster, node).stream())
+                                .map(ListedGroup::groupId)
+                                .sorted()
+                                .toList());
+            }
             List<Row> rows = new ArrayList<>();
             Map<String, Map<TopicPartition, Long>> committed = new LinkedHashMap<>();
             Map<String, Map<TopicPartition, ShareGroups.Progress>> shared = new LinkedHashMap<>();

@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonRecords {
 
-    /** What a record has; its place and time are passed over. */
+    /** The fields of a record. Its place, its time and the decoded form of its bytes are ignored. */
     private static final Set<String> FIELDS =
-            Set.of("topic", "partition", "offset", "time", "timestamp", "key", "value", "headers");
+            Set.of("topic", "partition", "offset", "time", "timestamp", "key", "value", "headers", "decoded");
 
     private final JsonParser parser;
     private final byte @Nullable [] key;

@@ -69,6 +69,10 @@ final class Produce {
                 Option.of("-k --key", "KEY", "of all records"),
                 Option.of("-K --key-separator", "TEXT", "separates key and value in each line; \\t is a tab"),
                 Option.of("-H --header", "NAME=VALUE", "of all records"),
+                Option.flag("--encode", "read values as JSON, and write them in the format of the subject TOPIC-value"),
+                Option.flag("--encode-key", "the same for keys, with the subject TOPIC-key"),
+                Option.of("--subject", "NAME", "encode values with this subject"),
+                Option.of("--message", "NAME", "encode values as this Protobuf message instead of the first"),
                 Option.of("-p --partition", "N", "write to this partition, regardless of the key")));
     }
 
@@ -80,8 +84,10 @@ final class Produce {
             // Before reading the first line, so that the user does not type in vain. Only JSON can be invalid: then no
             // topic is created for it.
             boolean isThere = Topics.exists(cluster, topic);
-            Source source = call.has("--json") ? new JsonRecords(in, key, headers)::next : lines(in);
-            SimpleRecord first = isThere || !call.has("--json") ? null : next(source);
+            Source read = call.has("--json") ? new JsonRecords(in, key, headers)::next : lines(in);
+            boolean encodes = RecordEncoder.isRequested(call);
+            Source source = encodes ? encoded(read) : read;
+            SimpleRecord first = isThere || !(call.has("--json") || encodes) ? null : next(source);
             Appender target = new Appender(cluster, isThere ? Topics.known(cluster, topic) : create(cluster, topic));
             appender = target;
             try {
@@ -130,6 +136,14 @@ final class Produce {
             }
             throw new CommandException(String.valueOf(unreadable.getMessage()), unreadable);
         }
+    }
+
+    private Source encoded(Source source) {
+        RecordEncoder encoder = new RecordEncoder(call);
+        return () -> {
+            SimpleRecord record = source.next();
+            return record == null ? null : encoder.encode(record);
+        };
     }
 
     private Source lines(InputStream in) throws IOException {

@@ -28,36 +28,45 @@ final class Profiles {
 
     static List<Verb> verbs() {
         return List.of(
-                new Verb("profiles", "", "Lists profiles, which are named connection settings.", Profiles::list),
+                new Verb(
+                        "profiles",
+                        "",
+                        "Lists profiles, which are named connection settings.",
+                        Profiles::list,
+                        CommandOutput.NAMES),
                 new Verb(
                         "profiles set",
                         "NAME",
-                        "Saves the given options (--server, --login, --tls, -X …) as a profile.",
+                        "Saves the given options (--server, --login, --tls, -X …) in a profile. Its other settings stay.",
                         Profiles::set),
                 new Verb("profiles use", "NAME", "Makes a profile the default.", Profiles::use),
                 new Verb("profiles delete", "NAME", "Deletes a profile.", Profiles::delete));
     }
 
-    /** Properties of the profile that is named, or that is in use; none if there is none. */
-    static Map<String, String> chosen(TypedCommand call, Map<String, String> environment) {
-        if (call.verb().name().startsWith("profiles")) {
-            return Map.of();
+    /** Returns the profile that the option or the variable names, or else the default profile. */
+    static Optional<String> chosen(TypedCommand call) {
+        if (call.verb().first().equals("profiles")) {
+            return Optional.empty();
         }
-        Path folder = folder(environment);
-        Optional<String> named =
-                call.value("--profile").or(() -> Optional.ofNullable(environment.get("TAILRACE_PROFILE")));
-        Optional<String> name = named.or(() -> current(folder));
-        if (name.isEmpty()) {
-            return Map.of();
+        return call.value("--profile")
+                .or(() -> Optional.ofNullable(call.environment().get("TAILRACE_PROFILE"))
+                        .filter(name -> !name.isBlank()))
+                .or(() -> current(folder(call.environment())));
+    }
+
+    static Map<String, String> read(TypedCommand call, String name) {
+        Path folder = folder(call.environment());
+        if (!Files.exists(file(folder, name))) {
+            throw unknown(folder, name);
         }
-        if (!Files.exists(file(folder, name.get()))) {
-            throw unknown(folder, name.get());
-        }
-        return PropertyFile.read(file(folder, name.get()));
+        return PropertyFile.read(file(folder, name));
     }
 
     private static int list(TypedCommand call) {
-        Path folder = folder(System.getenv());
+        Path folder = folder(call.environment());
+        if (call.has("--names")) {
+            return CommandOutput.names(call, names(folder));
+        }
         Optional<String> current = current(folder);
         Table table = new Table("PROFILE", "SERVER", "PROTOCOL", "IN USE");
         for (String name : names(folder)) {
@@ -72,14 +81,12 @@ final class Profiles {
     }
 
     private static int set(TypedCommand call) throws IOException {
-        Path folder = folder(System.getenv());
+        Path folder = folder(call.environment());
         Path file = file(folder, call.word(0));
-        Server server = Server.of(call);
+        Server server = Server.of(call, Files.exists(file) ? PropertyFile.read(file) : Map.of(), true);
         Properties properties = new Properties();
         properties.putAll(server.properties());
-        properties.setProperty(
-                Server.SERVERS,
-                String.join(",", server.brokers().stream().map(Object::toString).toList()));
+        properties.setProperty(Server.SERVERS, server.addresses());
         Files.createDirectories(folder);
         if (!Files.exists(file)
                 && file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
@@ -94,7 +101,7 @@ final class Profiles {
     }
 
     private static int use(TypedCommand call) throws IOException {
-        Path folder = folder(System.getenv());
+        Path folder = folder(call.environment());
         if (!Files.exists(file(folder, call.word(0)))) {
             throw unknown(folder, call.word(0));
         }
@@ -103,7 +110,7 @@ final class Profiles {
     }
 
     private static int delete(TypedCommand call) throws IOException {
-        Path folder = folder(System.getenv());
+        Path folder = folder(call.environment());
         if (!Files.deleteIfExists(file(folder, call.word(0)))) {
             throw unknown(folder, call.word(0));
         }

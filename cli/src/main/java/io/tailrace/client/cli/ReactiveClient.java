@@ -5,12 +5,10 @@ import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
 import io.tailrace.client.TailraceClient;
-import io.tailrace.client.cli.wire.Address;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.LogManager;
-import java.util.stream.Collectors;
 
 /** The reactive client of a command. It is closed on Ctrl-C too, so that its groups do not wait for its members. */
 final class ReactiveClient implements AutoCloseable {
@@ -33,8 +31,7 @@ final class ReactiveClient implements AutoCloseable {
         Vertx vertx = Vertx.vertx();
         TailraceClient client = TailraceClient.create(
                 vertx,
-                ClientOptions.of(
-                                server.brokers().stream().map(Address::toString).collect(Collectors.joining(",")))
+                ClientOptions.of(server.addresses())
                         .withClientId("tailrace-cli")
                         .withDeliveryTimeout(PATIENCE)
                         .withSecurity(ClientSecurity.of(server.properties())));

@@ -3,6 +3,7 @@ package io.tailrace.client.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.client.cli.RecordDecoder.Decoded;
 import io.tailrace.client.cli.text.Escapes;
 import io.tailrace.client.cli.text.Json;
 import io.tailrace.client.cli.words.MisuseException;
@@ -17,17 +18,24 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** Prints so many records, a line each: their bytes as they are, or JSON. */
+/** Prints up to {@code --count} records: as their bytes, as JSON, or by a template. */
 final class RecordPrinter {
 
     private static final byte[] NOTHING = "null".getBytes(UTF_8);
 
     private final TypedCommand call;
     private final byte @Nullable [] separator;
+    private final @Nullable RecordTemplate template;
+    private final RecordDecoder decoder;
     private long left;
 
-    RecordPrinter(TypedCommand call) {
+    RecordPrinter(TypedCommand call, RecordDecoder decoder) {
         this.call = call;
+        this.decoder = decoder;
+        this.template = call.value("--format").map(RecordTemplate::new).orElse(null);
+        if (template != null && (call.has("--json") || call.has("--key-separator"))) {
+            throw new MisuseException("a template cannot be combined with --json or --key-separator");
+        }
         this.separator = call.value("--key-separator").map(Escapes::read).orElse(null);
         this.left = call.value("--count")
                 .map(text -> TypedCommand.number("--count", text))
@@ -43,17 +51,35 @@ final class RecordPrinter {
     }
 
     void print(ConsumerRecord<byte[], byte[]> record) {
+        boolean decodes = call.has("--decode") || call.has("--json");
+        Decoded decodedKey = decodes ? decoder.key(record) : null;
+        Decoded decodedValue = decodes ? decoder.value(record) : null;
+        byte[] key = shown(record.key(), decodedKey);
+        byte[] value = shown(record.value(), decodedValue);
+        left--;
+        if (template != null) {
+            write(template.format(record, key, value));
+            return;
+        }
         if (call.has("--json")) {
-            write(json(record).getBytes(UTF_8));
+            Map<String, @Nullable Object> object = json(record, key, value);
+            if (decodedKey != null || decodedValue != null) {
+                object.put("decoded", json(decodedKey, decodedValue));
+            }
+            write(Json.text(object).getBytes(UTF_8));
         } else {
             if (separator != null) {
-                write(record.key());
+                write(key);
                 write(separator);
             }
-            write(record.value());
+            write(value);
         }
         call.out().write('\n');
-        left--;
+    }
+
+    private byte @Nullable [] shown(byte @Nullable [] stored, @Nullable Decoded decoded) {
+        String json = decoded == null || !call.has("--decode") ? null : decoded.json();
+        return json == null ? stored : json.getBytes(UTF_8);
     }
 
     private void write(byte @Nullable [] bytes) {
@@ -70,7 +96,19 @@ final class RecordPrinter {
         return isRead;
     }
 
-    private static String json(ConsumerRecord<byte[], byte[]> record) {
+    private static Map<String, Object> json(@Nullable Decoded key, @Nullable Decoded value) {
+        Map<String, Object> parts = new LinkedHashMap<>();
+        if (key != null) {
+            parts.put("key", key.fields());
+        }
+        if (value != null) {
+            parts.put("value", value.fields());
+        }
+        return parts;
+    }
+
+    private static Map<String, @Nullable Object> json(
+            ConsumerRecord<byte[], byte[]> record, byte @Nullable [] key, byte @Nullable [] value) {
         Map<String, byte @Nullable []> headers = new LinkedHashMap<>();
         List<List<@Nullable Object>> pairs = new ArrayList<>();
         for (Header header : record.headers()) {
@@ -81,10 +119,10 @@ final class RecordPrinter {
         object.put("partition", record.partition());
         object.put("offset", record.offset());
         object.put("time", Instant.ofEpochMilli(record.timestamp()).toString());
-        object.put("key", record.key());
-        object.put("value", record.value());
+        object.put("key", key);
+        object.put("value", value);
         // Names may repeat.
         object.put("headers", headers.size() == pairs.size() ? headers : pairs);
-        return Json.text(object);
+        return object;
     }
 }

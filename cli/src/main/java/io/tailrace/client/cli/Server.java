@@ -12,13 +12,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Which cluster a command talks to, and how: from options, the environment, and the profile, in this order. */
+/**
+ * The cluster that a command talks to, and the client properties for it.
+ *
+ * <p>An option wins over a variable, and a variable wins over the default profile.
+ */
 record Server(List<Address> brokers, Map<String, String> properties) {
 
     static final String SERVERS = "bootstrap.servers";
+    static final String PASSWORD = "TAILRACE_PASSWORD";
 
     private static final List<String> PROTOCOLS = List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
@@ -28,34 +33,48 @@ record Server(List<Address> brokers, Map<String, String> properties) {
                     "-s -b --bootstrap-server --server",
                     "HOST:PORT",
                     "any broker of the cluster (default: TAILRACE_SERVER, or localhost:9092)"),
-            Option.of("--login", "NAME[:PASSWORD]", "log in; the password can also come from TAILRACE_PASSWORD"),
+            Option.of(
+                    "--login", "NAME[:PASSWORD]", "log in; without a password, asks for it or reads TAILRACE_PASSWORD"),
             Option.flag("--tls", "encrypt"),
             Option.of("--command-config", "FILE", "properties of Kafka's clients: security.protocol, sasl.*, ssl.*"),
             Option.of("-X --property", "NAME=VALUE", "one such property"),
             Option.of("-P --profile", "NAME", "settings kept by tailrace profiles (or set TAILRACE_PROFILE)"),
+            Option.of("--registry", "URL", "the schema registry (default: the HTTP port of a broker)"),
             Option.flag("-j --json", "print JSON"),
             Option.flag("-h --help", "show this"),
             Option.flag("-V --version", "show the version"));
 
     static Server of(TypedCommand call) {
-        return of(call, System.getenv());
+        return of(
+                call,
+                Profiles.chosen(call).map(name -> Profiles.read(call, name)).orElse(Map.of()),
+                call.has("--profile"));
     }
 
-    static Server of(TypedCommand call, Map<String, String> environment) {
-        Map<String, String> properties = new HashMap<>(Profiles.chosen(call, environment));
-        Optional<String> given = call.value("--server").or(() -> Optional.ofNullable(environment.get("TAILRACE_SERVER"))
-                .filter(name -> !name.isBlank()));
+    /** @param isNamed whether the command line names the profile, whose address then wins over {@code TAILRACE_SERVER} */
+    static Server of(TypedCommand call, Map<String, String> profile, boolean isNamed) {
+        Map<String, String> properties = new HashMap<>(profile);
+        String variable = call.environment().getOrDefault("TAILRACE_SERVER", "");
+        if (!variable.isBlank() && !(isNamed && profile.containsKey(SERVERS))) {
+            properties.put(SERVERS, variable);
+        }
         call.value("--command-config").ifPresent(file -> properties.putAll(PropertyFile.read(Path.of(file))));
         properties.putAll(call.pairs("--property"));
+        call.value("--server").ifPresent(servers -> properties.put(SERVERS, servers));
+        call.value("--registry").ifPresent(url -> properties.put(Registry.URL, url));
         properties.computeIfPresent("security.protocol", (key, written) -> protocol(written));
-        if (call.has("--tls")
-                && !properties.getOrDefault("security.protocol", "").endsWith("SSL")) {
-            properties.put("security.protocol", "SSL");
+        if (call.has("--tls")) {
+            boolean logsIn = properties.getOrDefault("security.protocol", "").startsWith("SASL");
+            properties.put("security.protocol", logsIn ? "SASL_SSL" : "SSL");
         }
-        call.value("--login").ifPresent(login -> logIn(properties, login, environment.get("TAILRACE_PASSWORD")));
-        String servers =
-                given.or(() -> Optional.ofNullable(properties.get(SERVERS))).orElse("localhost:9092");
-        return new Server(Address.list(servers), properties);
+        call.value("--login")
+                .ifPresent(login -> logIn(properties, login, call.environment().get(PASSWORD)));
+        return new Server(Address.list(properties.getOrDefault(SERVERS, "localhost:9092")), properties);
+    }
+
+    /** Returns the brokers in the form of {@code bootstrap.servers}. */
+    String addresses() {
+        return brokers.stream().map(Address::toString).collect(Collectors.joining(","));
     }
 
     /** In any case of letters, as Kafka's clients take it. A mistake must not end in a connection that is not encrypted. */

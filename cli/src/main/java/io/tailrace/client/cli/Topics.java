@@ -42,7 +42,7 @@ final class Topics {
                         "Lists topics. With a name: its partitions, with their replicas and contents.",
                         call -> call.words().isEmpty() ? list(call) : show(call),
                         ALL,
-                        Option.flag("--names", "only the names, one a line")),
+                        CommandOutput.NAMES),
                 new Verb("topics list", "", "Lists topics.", Topics::list, ALL),
                 new Verb("topics describe", "TOPIC", "Shows the partitions of a topic.", Topics::show),
                 new Verb(
@@ -94,8 +94,8 @@ final class Topics {
                     .sorted((one, other) -> one.name().compareTo(other.name()))
                     .toList();
             if (call.has("--names")) {
-                topics.forEach(topic -> call.out().println(topic.name()));
-                return 0;
+                return CommandOutput.names(
+                        call, topics.stream().map(MetadataResponseTopic::name).toList());
             }
             Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "NOT IN SYNC", "NO LEADER");
             for (MetadataResponseTopic topic : topics) {

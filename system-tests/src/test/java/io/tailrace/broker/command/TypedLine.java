@@ -25,12 +25,25 @@ public final class TypedLine {
         return line;
     }
 
+    /** Runs it to its end, with only these variables. */
+    static TypedLine run(Map<String, String> environment, String... words) {
+        TypedLine line = new TypedLine();
+        line.start(environment, new byte[0], words);
+        return line;
+    }
+
     void start(String server, byte[] input, String... words) {
-        String[] all =
-                Stream.concat(Stream.of("--server", server), Stream.of(words)).toArray(String[]::new);
+        start(
+                System.getenv(),
+                input,
+                Stream.concat(Stream.of("--server", server), Stream.of(words)).toArray(String[]::new));
+    }
+
+    private void start(Map<String, String> environment, byte[] input, String... all) {
         code = new CommandLine(
                         Map.of(),
-                        () -> "",
+                        () -> "tailrace 1.2.3 commit abc123 (Java 25)",
+                        environment,
                         new ByteArrayInputStream(input),
                         new PrintStream(printed, false, UTF_8),
                         new PrintStream(complaints, false, UTF_8))

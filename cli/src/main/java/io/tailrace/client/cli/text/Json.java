@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /** Writes JSON. A library would be most of what a command loads. */
 public final class Json {
 
+    /** JSON text that is written as it is. */
+    public record Raw(String json) {}
+
     private Json() {}
 
     /** Of maps, collections, numbers, booleans and null; bytes are text if they are UTF-8, else {@code {"base64": "…"}} as in the gateway; others are their text. */
@@ -25,6 +28,8 @@ public final class Json {
     private static void write(@Nullable Object value, StringBuilder out) {
         if (value == null || value instanceof Number || value instanceof Boolean) {
             out.append(value);
+        } else if (value instanceof Raw raw) {
+            out.append(raw.json());
         } else if (value instanceof Map<?, ?> map) {
             char before = '{';
             for (Map.Entry<?, ?> entry : map.entrySet()) {

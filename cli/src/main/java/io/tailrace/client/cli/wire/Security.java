@@ -44,18 +44,18 @@ public final class Security {
         }
     }
 
-    Optional<Login> login() {
+    public Optional<Login> login() {
         return login;
     }
 
-    boolean isEncrypted() {
+    public boolean isEncrypted() {
         return properties.getOrDefault(PROTOCOL, "").endsWith("SSL");
     }
 
-    Socket encrypt(Socket plain, Address to, int timeoutMs) throws IOException {
+    /** Returns a TLS context with the key store and trust store of the {@code ssl.*} properties. */
+    public SSLContext sslContext() {
         Map<String, String> ssl = new HashMap<>(properties);
         ssl.keySet().removeIf(key -> !key.startsWith("ssl."));
-        SSLSocket socket;
         try {
             TlsStores stores = TlsStores.of(ssl);
             SSLContext context = SSLContext.getInstance("TLS");
@@ -63,10 +63,19 @@ public final class Security {
                     stores.keys().map(KeyManagerFactory::getKeyManagers).orElse(null),
                     stores.trusted().map(TrustManagerFactory::getTrustManagers).orElse(null),
                     null);
-            socket = (SSLSocket) context.getSocketFactory().createSocket(plain, to.host(), to.port(), true);
+            return context;
         } catch (GeneralSecurityException | IllegalArgumentException unusable) {
-            plain.close();
             throw new CommandException("the settings for TLS are of no use: " + unusable.getMessage(), unusable);
+        }
+    }
+
+    Socket encrypt(Socket plain, Address to, int timeoutMs) throws IOException {
+        SSLSocket socket;
+        try {
+            socket = (SSLSocket) sslContext().getSocketFactory().createSocket(plain, to.host(), to.port(), true);
+        } catch (CommandException unusable) {
+            plain.close();
+            throw unusable;
         }
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm(

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Scripts by which shells complete what is typed. Names of topics are asked of the broker. */
+/** Completion scripts for shells. They ask the cluster for the names of topics, groups and subjects. */
 public final class Completion {
 
     private Completion() {}
@@ -23,6 +23,10 @@ public final class Completion {
     }
 
     private static String bash(List<Verb> verbs, List<Option> common) {
+        List<String> valued = common.stream()
+                .filter(option -> option.value() != null)
+                .flatMap(option -> option.names().stream())
+                .toList();
         StringBuilder cases = new StringBuilder();
         for (String subject : subjects(verbs)) {
             List<Verb> mine =
@@ -40,27 +44,56 @@ public final class Completion {
         return """
                 # For tailrace; load it with: source <(tailrace completion bash)
                 _tailrace() {
-                  local word=${COMP_WORDS[COMP_CWORD]} subject=${COMP_WORDS[1]} words
+                  local word=${COMP_WORDS[COMP_CWORD]} subject=${COMP_WORDS[1]} program=${COMP_WORDS[0]}
+                  local words='' names='' line=${COMP_LINE:0:$COMP_POINT} typed previous='' name
+                  local -a connection
+                  connection=()
+                  COMPREPLY=()
                   if [ "$COMP_CWORD" -eq 1 ]; then
                     COMPREPLY=($(compgen -W "SUBJECTS" -- "$word"))
                     return
                   fi
+                  # The shell splits COMP_WORDS at the colon of an address, so the options come from the line.
+                  while read -r typed; do
+                    case $previous in VALUED) connection+=("$previous" "$typed") ;; esac
+                    case $typed in --tls | JOINED) connection+=("$typed") ;; esac
+                    previous=$typed
+                  done < <(printf %s "${line% *}" | xargs -n 1 printf '%s\\n' 2> /dev/null)
                   case $subject in
                 CASES  esac
-                  case $word in
-                    -*) words="$words COMMON" ;;
-                    *)
-                      case $subject in
-                        topics | produce | consume) words="$words $("${COMP_WORDS[0]}" topics --names 2> /dev/null)" ;;
-                      esac
-                      ;;
+                  case $subject in
+                    topics | produce | consume) names=topics ;;
+                    groups | schemas | profiles) names=$subject ;;
+                  esac
+                  case $previous in
+                    -P | --profile) words='' names=profiles ;;
+                    -g | --group) words='' names=groups ;;
+                    -t | --topic) words='' names=topics ;;
+                    --subject) words='' names=schemas ;;
+                  esac
+                  case $subject:$word in
+                    start:-* | stop:-* | restore:-* | bench:-*)
+                      words=$("$program" "$subject" --help 2> /dev/null | grep -oE -- '--[a-z][a-z-]*' | sort -u) ;;
+                    *:-*) words="$words COMMON" names='' ;;
                   esac
                   COMPREPLY=($(compgen -W "$words" -- "$word"))
+                  # Names are other people's text, which compgen would expand.
+                  if [ -n "$names" ]; then
+                    while IFS= read -r name; do
+                      case $name in "$word"*) COMPREPLY+=("$(printf %q "$name")") ;; esac
+                    done < <("$program" "$names" --names "${connection[@]}" < /dev/null 2> /dev/null)
+                  fi
                   [ ${#COMPREPLY[@]} -gt 0 ] || COMPREPLY=($(compgen -f -- "$word"))
                 }
                 complete -F _tailrace tailrace
                 """
-                .replace("SUBJECTS", "start stop bench " + String.join(" ", subjects(verbs)) + " help version")
+                .replace("VALUED", String.join(" | ", valued))
+                .replace(
+                        "JOINED",
+                        valued.stream()
+                                .map(name -> name + (name.startsWith("--") ? "=*" : "?*"))
+                                .collect(Collectors.joining(" | ")))
+                .replace("SUBJECTS", "start stop restore bench " + String.join(" ", subjects(verbs)) + " help version")
                 .replace("CASES", cases)
                 .replace("COMMON", common.stream().map(Option::name).collect(Collectors.joining(" ")));
     }
@@ -78,9 +111,12 @@ public final class Completion {
                     .forEach(option -> script.append(fish("__fish_seen_subcommand_from " + verb.first(), option)));
         }
         common.forEach(option -> script.append(fish("true", option)));
-        return script.append(
-                        "complete -c tailrace -n '__fish_seen_subcommand_from topics produce consume' -a '(tailrace"
-                                + " topics --names 2>/dev/null)'\n")
+        for (String subjects : List.of("topics produce consume", "groups", "schemas", "profiles")) {
+            script.append(
+                    "complete -c tailrace -n '__fish_seen_subcommand_from %s' -a '(tailrace %s --names 2>/dev/null)'\n"
+                            .formatted(subjects, subjects.replaceFirst(" .*", "")));
+        }
+        return script.append("complete -c tailrace -s P -l profile -x -a '(tailrace profiles --names 2>/dev/null)'\n")
                 .toString();
     }
 

@@ -19,6 +19,7 @@ public record TypedCommand(
         Verb verb,
         List<String> words,
         Map<String, List<String>> options,
+        Map<String, String> environment,
         InputStream in,
         PrintStream out,
         PrintStream err) {

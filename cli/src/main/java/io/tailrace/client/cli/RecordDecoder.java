@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.cli;
+
+import io.tailrace.client.cli.text.Json;
+import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.schemas.InvalidDataException;
+import io.tailrace.schemas.ParsedSchema;
+import io.tailrace.schemas.SchemaFrame;
+import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes keys and values that name a schema. The first such record makes it look for the registry.
+ *
+ * <p>With {@code --decode}, a record that cannot be decoded ends the command. Without it, decoding only adds to the stored
+ * bytes, and the record reports the error.
+ */
+final class RecordDecoder {
+
+    private static final int MAX_CACHED_SCHEMAS = 1_000;
+    private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(30);
+
+    /** A decoded key or value. It has either JSON or an error. */
+    record Decoded(int id, @Nullable String format, @Nullable String json, @Nullable String error) {
+
+        Map<String, Object> fields() {
+            Map<String, Object> fields = new LinkedHashMap<>();
+            if (id != SchemaFrame.NO_ID) {
+                fields.put("id", id);
+            }
+            Optional.ofNullable(format).ifPresent(name -> fields.put("format", name));
+            Optional.ofNullable(json).ifPresent(text -> fields.put("json", new Json.Raw(text)));
+            Optional.ofNullable(error).ifPresent(text -> fields.put("error", text));
+            return fields;
+        }
+    }
+
+    /** @param ownOnly whether the schema counts only if it is a version of the subject */
+    private record Lookup(String subject, int id, @Nullable UUID guid, boolean ownOnly) {}
+
+    private final TypedCommand call;
+    private final Server server;
+    private final Map<Lookup, Optional<ParsedSchema>> schemas = new LinkedHashMap<>(16, 0.75f, true);
+    private @Nullable Registry registry;
+
+    /** The last failure of the registry. Records report it for a while, so that each does not wait for a timeout. */
+    private @Nullable CommandException outage;
+
+    private long outageNs;
+
+    RecordDecoder(TypedCommand call, Server server) {
+        this.call = call;
+        this.server = server;
+    }
+
+    /** Returns null if the key names no schema. */
+    @Nullable
+    Decoded key(ConsumerRecord<byte[], byte[]> record) {
+        return decode(record, "key", record.headers().lastHeader(SchemaFrame.KEY_HEADER), record.key());
+    }
+
+    /** Returns null if the value names no schema. */
+    @Nullable
+    Decoded value(ConsumerRecord<byte[], byte[]> record) {
+        return decode(record, "value", record.headers().lastHeader(SchemaFrame.VALUE_HEADER), record.value());
+    }
+
+    private @Nullable Decoded decode(
+            ConsumerRecord<byte[], byte[]> record, String part, @Nullable Header header, byte @Nullable [] stored) {
+        if (stored == null) {
+            return null;
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(stored);
+        ByteBuffer link = header == null || header.value() == null ? null : ByteBuffer.wrap(header.value());
+        int id = SchemaFrame.id(link == null ? bytes : link);
+        UUID guid = link == null ? null : SchemaFrame.guid(link);
+        if (guid == null && id <= 0) {
+            return null;
+        }
+        // A long, a double or a UUID can begin with a zero byte too.
+        boolean mayBePlain = link == null && (stored.length == 8 || stored.length == 16);
+        try {
+            ParsedSchema schema = schema(new Lookup(record.topic() + "-" + part, id, guid, mayBePlain))
+                    .orElse(null);
+            if (schema == null) {
+                if (mayBePlain) {
+                    return null;
+                }
+                throw new CommandException(
+                        "the registry has no schema with " + (guid == null ? "id " + id : "GUID " + guid));
+            }
+            SchemaFrame frame = link == null
+                    ? SchemaFrame.read(schema.type(), bytes)
+                    : SchemaFrame.read(schema.type(), link, bytes);
+            // Line ends occur only between the tokens of JSON.
+            String json = schema.toJson(frame.payload(), frame.messageIndex())
+                    .replace('\n', ' ')
+                    .replace('\r', ' ');
+            return new Decoded(id, schema.type().name(), json, null);
+        } catch (CommandException | InvalidDataException failure) {
+            if (call.has("--decode")) {
+                throw new CommandException(
+                        "cannot decode the " + part + " at offset " + record.offset() + " of partition "
+                                + record.partition() + ": " + failure.getMessage(),
+                        failure);
+            }
+            return mayBePlain ? null : new Decoded(id, null, null, failure.getMessage());
+        }
+    }
+
+    private Optional<ParsedSchema> schema(Lookup lookup) {
+        Optional<ParsedSchema> schema = schemas.get(lookup);
+        if (schema != null) {
+            return schema;
+        }
+        if (outage != null && System.nanoTime() - outageNs < RETRY_NS) {
+            throw outage;
+        }
+        try {
+            registry = registry == null ? Registry.of(server) : registry;
+            schema = fetch(registry, lookup);
+        } catch (CommandException failure) {
+            outage = failure;
+            outageNs = System.nanoTime();
+            throw failure;
+        }
+        if (schemas.size() == MAX_CACHED_SCHEMAS) {
+            schemas.remove(schemas.keySet().iterator().next());
+        }
+        schemas.put(lookup, schema);
+        return schema;
+    }
+
+    private static Optional<ParsedSchema> fetch(Registry registry, Lookup lookup) {
+        if (lookup.guid() != null) {
+            return registry.find("/schemas/guids/" + lookup.guid()).map(registry::parse);
+        }
+        String path = "/schemas/ids/" + lookup.id();
+        // The subject selects the context.
+        String query = "?subject=" + Registry.segment(lookup.subject()).substring(1);
+        Optional<JsonObject> found = registry.find(path + query);
+        if (found.isPresent()
+                && lookup.ownOnly()
+                && !registry.array(path + "/subjects" + query + "&deleted=true").contains(lookup.subject())) {
+            return Optional.empty();
+        }
+        return found.map(registry::parse);
+    }
+}
