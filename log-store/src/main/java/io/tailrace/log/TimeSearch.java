@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.append.DecompressionLimits;
 import io.tailrace.log.segment.BatchHit;
 import io.tailrace.log.segment.Segment;
 import io.tailrace.log.segment.Segments;
@@ -85,7 +86,8 @@ final class TimeSearch {
     }
 
     private static CloseableIterator<Record> records(BatchHit hit, MutableRecordBatch batch) {
-        SnappyBlocks.check(new RecordBatchView().at(hit.bytes(), hit.bytes().position()));
+        DecompressionLimits.DEFAULT.checkHeld(SnappyBlocks.largestBytes(
+                new RecordBatchView().at(hit.bytes(), hit.bytes().position())));
         return batch.skipKeyValueIterator(BufferSupplier.NO_CACHING);
     }
 }

@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.append;
 
+import io.tailrace.protocol.record.RecordBatchView;
+import io.tailrace.protocol.record.SnappyBlocks;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /**
- * Limits on decompressing a batch on the shard's thread, which all producers share. A few kilobytes can decompress to gigabytes.
+ * Limits on decompressing a batch, whether it is new or stored. A few kilobytes can decompress to gigabytes.
  *
  * <p>There is no limit to the ratio: sparse bitmaps and empty tables are nearly nothing when compressed, and data like any other.
  *
@@ -17,10 +24,30 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
     public static final DecompressionLimits DEFAULT =
             new DecompressionLimits(1L << 30, Math.clamp(Runtime.getRuntime().maxMemory() / 8, 16 << 20, 1 << 30));
 
+    /** The heap that kafka-clients needs for an empty header, which takes two bytes in a record. */
+    private static final int PARSED_HEADER_BYTES = 100;
+
     public DecompressionLimits {
         if (maxBytes < 1 || maxHeldBytes < 1) {
             throw new IllegalArgumentException("limits of " + maxBytes + " and " + maxHeldBytes + " bytes");
         }
+    }
+
+    /**
+     * Returns the records of a stored batch, one at a time. A stored batch may be unchecked, or come from a larger heap.
+     *
+     * @throws KafkaException here or from the iterator, if the records are malformed or one needs more than {@link #maxHeldBytes}
+     */
+    public CloseableIterator<Record> records(RecordBatchView batch) {
+        checkHeld(SnappyBlocks.largestBytes(batch));
+        return MemoryRecords.readableRecords(batch.slice())
+                .firstBatch()
+                .streamingIterator(BufferSupplier.NO_CACHING, maxHeldBytes);
+    }
+
+    /** Returns how many headers of one record fit into {@link #maxHeldBytes} once they are parsed. */
+    int maxHeaders() {
+        return maxHeldBytes / PARSED_HEADER_BYTES;
     }
 
     boolean exceeded(long decompressed) {
@@ -32,7 +59,7 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
      *
      * @throws RecordTooLargeException there is no memory for them
      */
-    void checkHeld(int bytes) {
+    public void checkHeld(int bytes) {
         if (bytes > maxHeldBytes) {
             throw new RecordTooLargeException(
                     "a compressed block holds " + bytes + " bytes, and this broker unpacks at most " + maxHeldBytes

@@ -154,7 +154,7 @@ public final class RecordReader {
 
     private void headers() throws IOException {
         int count = varint();
-        if (count < 0) {
+        if (count < 0 || count > DecompressionLimits.DEFAULT.maxHeaders()) {
             throw new MalformedRecordException("a record has " + count + " headers");
         }
         for (int i = 0; i < count; i++) {

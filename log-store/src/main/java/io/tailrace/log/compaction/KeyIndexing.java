@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.compaction;
 
+import io.tailrace.log.append.RecordCursor;
 import io.tailrace.log.disk.Disk;
 import io.tailrace.protocol.record.RecordBatchView;
-import io.tailrace.protocol.record.SnappyBlocks;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.MutableRecordBatch;
-import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +19,7 @@ final class KeyIndexing {
     private final long fromOffset;
     private final Disk disk;
     private final KeyNotes notes;
-    private final BufferSupplier buffers;
+    private final RecordCursor cursor;
     private final ArrayDeque<SealedSegment> pending = new ArrayDeque<>();
     private final TransactionTrail trail;
     private final RecordBatchView batch = new RecordBatchView();
@@ -39,7 +35,7 @@ final class KeyIndexing {
         this.fromOffset = fromOffset;
         this.disk = disk;
         this.notes = notes;
-        this.buffers = buffers;
+        this.cursor = new RecordCursor(buffers);
         for (SealedSegment segment : plan.log().segments()) {
             if (segment.endOffset() > fromOffset && segment.baseOffset() < plan.endOffset()) {
                 pending.add(segment);
@@ -105,14 +101,9 @@ final class KeyIndexing {
     }
 
     private boolean putKeys() {
-        SnappyBlocks.check(batch);
-        MutableRecordBatch records = MemoryRecords.readableRecords(batch.slice())
-                .batches()
-                .iterator()
-                .next();
-        try (CloseableIterator<Record> iterator = records.streamingIterator(buffers)) {
-            for (long at = number; iterator.hasNext(); at++) {
-                Record record = iterator.next();
+        try (RecordCursor record = cursor.open(batch)) {
+            for (long at = number; record.next(); at++) {
+                record.readKey();
                 boolean counts = record.hasKey() && record.offset() >= fromOffset;
                 if (counts && !notes.note(record.key(), record.offset(), at)) {
                     return false;

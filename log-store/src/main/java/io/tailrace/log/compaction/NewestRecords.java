@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.compaction;
 
-import org.apache.kafka.common.record.internal.Record;
+import java.nio.ByteBuffer;
 
 /** Knows which records of a log have no newer one of their key. */
 interface NewestRecords {
@@ -10,5 +10,5 @@ interface NewestRecords {
     long endOffset();
 
     /** @param number of the record, counted from the log's first one, deleted records of a batch left out */
-    boolean isNewest(Record record, long number);
+    boolean isNewest(ByteBuffer key, long offset, long number);
 }

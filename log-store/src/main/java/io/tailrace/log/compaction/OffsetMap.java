@@ -6,7 +6,6 @@ import java.nio.LongBuffer;
 import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import org.apache.kafka.common.record.internal.Record;
 
 /**
  * The last offset of each key of the dirty part of a log, in memory that is given once and never grows.
@@ -108,8 +107,8 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
     }
 
     @Override
-    public boolean isNewest(Record record, long number) {
-        return record.offset() >= get(record.key());
+    public boolean isNewest(ByteBuffer key, long offset, long number) {
+        return offset >= get(key);
     }
 
     /** Computes {@link #firstHash} and {@link #secondHash}. */

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.compaction;
 
+import io.tailrace.log.append.RecordCursor;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Set;
-import org.apache.kafka.common.record.internal.MemoryRecords.RecordFilter;
-import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
 
 /**
- * What stays of a batch. kafka-clients does the rewriting (offsets, compression, delete horizons); this decides.
+ * Decides which records of each batch stay. {@link BatchRewriter} writes the result.
  *
  * <ul>
  *   <li>A record stays if it is the newest of its key, or lies above what was looked at.
@@ -21,73 +20,81 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  *       segment: so that the segment ends where the next one begins, as recovery expects of a segment that is not torn.
  * </ul>
  */
-final class RetentionFilter extends RecordFilter {
+final class RetentionFilter {
+
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final NewestRecords newest;
     private final TransactionTrail trail;
     private final Map<Long, LastBatch> lastBatches;
     private final Set<Long> segmentEnds;
-    private final RecordBatchView view = new RecordBatchView();
-    private boolean discardsRecords;
+    private final RecordCursor cursor;
+    private final long nowMs;
+    private final long newHorizonMs;
 
-    /** Of the next record, as in {@link NewestRecords#isNewest}; and of the first one of the next batch. */
-    private long number;
-
-    private long nextBatchNumber;
+    /** The number of the next batch's first record, as in {@link NewestRecords#isNewest}. */
+    private long nextNumber;
 
     /** @param segmentEnds the end offsets (exclusive) of the segments that are made */
     RetentionFilter(
-            CompactionPlan plan, NewestRecords newest, TransactionTrail trail, Set<Long> segmentEnds, long nowMs) {
-        super(nowMs, plan.log().config().compaction().deleteRetentionMs());
+            CompactionPlan plan,
+            NewestRecords newest,
+            TransactionTrail trail,
+            Set<Long> segmentEnds,
+            BufferSupplier buffers,
+            long nowMs) {
         this.segmentEnds = Set.copyOf(segmentEnds);
         this.newest = newest;
         this.trail = trail;
         this.lastBatches = plan.log().lastBatches();
+        this.cursor = new RecordCursor(buffers);
+        this.nowMs = nowMs;
+        this.newHorizonMs = nowMs + plan.log().config().compaction().deleteRetentionMs();
     }
 
-    /** The batches that are about to be filtered, in this order. */
-    void over(ByteBuffer chunk) {
-        view.over(chunk);
+    /** Returns what stays of the next batch of the log: itself, a rewritten batch, its header, or no bytes. */
+    ByteBuffer retain(RecordBatchView batch) {
+        long firstNumber = nextNumber;
+        nextNumber += batch.recordCount();
+        boolean canDiscard = trail.canDiscard(batch);
+        boolean horizonPassed = batch.hasDeleteHorizon() && batch.baseTimestamp() <= nowMs;
+        if (canDiscard && (!batch.isControl() || horizonPassed)) {
+            return withoutRecords(batch);
+        }
+        BatchRewriter retained = new BatchRewriter(batch);
+        boolean needsHorizon = canDiscard;
+        try (RecordCursor record = cursor.open(batch)) {
+            for (int index = 0; record.next(); index++) {
+                record.readKey();
+                if (batch.isControl() || stays(record, firstNumber + index, horizonPassed)) {
+                    retained.add(index, record.timestamp());
+                    needsHorizon |= !record.hasValue();
+                }
+            }
+        }
+        if (retained.count() == 0) {
+            return withoutRecords(batch);
+        }
+        if (batch.hasDeleteHorizon()) {
+            return retained.write(cursor, batch.baseTimestamp());
+        }
+        // A retention so long that the horizon overflows means for ever.
+        return retained.write(cursor, needsHorizon && newHorizonMs >= 0 ? newHorizonMs : BatchRewriter.NO_HORIZON);
     }
 
-    @Override
-    protected BatchRetentionResult checkBatchRetention(RecordBatch batch) {
-        if (!view.next() || view.baseOffset() != batch.baseOffset()) {
-            throw new IllegalStateException("filtered another batch than " + view);
-        }
-        number = nextBatchNumber;
-        nextBatchNumber += view.recordCount();
-        boolean canDiscard = trail.canDiscard(view);
-        boolean horizonPassed =
-                batch.deleteHorizonMs().isPresent() && batch.deleteHorizonMs().getAsLong() <= currentTime;
-        discardsRecords = canDiscard && (!batch.isControlBatch() || horizonPassed);
-        LastBatch last = batch.hasProducerId() ? lastBatches.get(batch.producerId()) : null;
-        BatchRetention retention;
-        if (last != null && last.is(batch.lastOffset(), batch.isControlBatch(), batch.producerEpoch())) {
-            retention = BatchRetention.RETAIN_EMPTY;
-        } else if (segmentEnds.contains(batch.nextOffset())) {
-            retention = BatchRetention.RETAIN_EMPTY;
-        } else {
-            retention = discardsRecords ? BatchRetention.DELETE : BatchRetention.DELETE_EMPTY;
-        }
-        return new BatchRetentionResult(retention, canDiscard && batch.isControlBatch());
-    }
-
-    @Override
-    protected boolean shouldRetainRecord(RecordBatch batch, Record record) {
-        long itsNumber = number++;
-        if (discardsRecords) {
-            return false;
-        }
-        if (batch.isControlBatch() || record.offset() >= newest.endOffset()) {
+    private boolean stays(RecordCursor record, long number, boolean horizonPassed) {
+        if (record.offset() >= newest.endOffset()) {
             return true;
         }
-        if (!record.hasKey()) {
-            return false; // older than the topic's being compacted; nothing can ever replace it
-        }
-        boolean stays = record.hasValue()
-                || batch.deleteHorizonMs().isEmpty()
-                || currentTime < batch.deleteHorizonMs().getAsLong();
-        return stays && newest.isNewest(record, itsNumber);
+        // A record without a key was written before the topic was compacted; nothing can ever replace it.
+        return record.hasKey()
+                && (record.hasValue() || !horizonPassed)
+                && newest.isNewest(record.key(), record.offset(), number);
+    }
+
+    private ByteBuffer withoutRecords(RecordBatchView batch) {
+        LastBatch last = batch.hasProducerId() ? lastBatches.get(batch.producerId()) : null;
+        boolean isProducersLast = last != null && last.is(batch.lastOffset(), batch.isControl(), batch.producerEpoch());
+        return isProducersLast || segmentEnds.contains(batch.nextOffset()) ? BatchRewriter.emptyHeader(batch) : NOTHING;
     }
 }

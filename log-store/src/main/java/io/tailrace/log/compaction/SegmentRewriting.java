@@ -4,14 +4,13 @@ package io.tailrace.log.compaction;
 import io.tailrace.log.LogConfig.SegmentConfig;
 import io.tailrace.log.compaction.CompactionResult.Replacement;
 import io.tailrace.log.disk.Disk;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.MemoryRecords.FilterResult;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,15 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentRewriting {
 
+    /** Small batches are gathered, so that they do not cost a write each. */
     private static final int OUTPUT_BYTES = 1 << 20;
 
     private final CompactionPlan plan;
     private final Disk disk;
-    private final BufferSupplier buffers;
+
     private final RetentionFilter filter;
     private final ArrayDeque<List<SealedSegment>> groups;
     private final ArrayList<Replacement> replacements = new ArrayList<>();
-    private ByteBuffer output = ByteBuffer.allocate(OUTPUT_BYTES);
+    private final RecordBatchView batch = new RecordBatchView();
+    private final ByteBuffer output = ByteBuffer.allocate(OUTPUT_BYTES);
     private @Nullable CleanedSegment target;
     private @Nullable SourceReader source;
     private int sourceIndex;
@@ -39,7 +40,7 @@ final class SegmentRewriting {
     SegmentRewriting(CompactionPlan plan, Disk disk, NewestRecords newest, BufferSupplier buffers, long nowMs) {
         this.plan = plan;
         this.disk = disk;
-        this.buffers = buffers;
+
         List<SealedSegment> segments = plan.log().segments().stream()
                 .filter(segment -> segment.baseOffset() < newest.endOffset())
                 .toList();
@@ -56,7 +57,7 @@ final class SegmentRewriting {
         this.groups = group(segments, plan.log().config().segments());
         Set<Long> ends =
                 groups.stream().map(group -> group.getLast().endOffset()).collect(Collectors.toSet());
-        this.filter = new RetentionFilter(plan, newest, trail, ends, nowMs);
+        this.filter = new RetentionFilter(plan, newest, trail, ends, buffers, nowMs);
     }
 
     /** Neighbours that fit into one segment before anything is removed. */
@@ -104,7 +105,7 @@ final class SegmentRewriting {
             ByteBuffer chunk = reader.next();
             bytes += chunk.remaining();
             if (chunk.hasRemaining()) {
-                rewrite(chunk, reader, cleaned);
+                rewrite(chunk, cleaned);
             } else {
                 endSource(group, cleaned);
             }
@@ -112,15 +113,26 @@ final class SegmentRewriting {
         return groups.isEmpty();
     }
 
-    private void rewrite(ByteBuffer chunk, SourceReader reader, CleanedSegment cleaned) {
-        filter.over(chunk);
-        output.clear();
-        FilterResult result = MemoryRecords.readableRecords(chunk).filterTo(filter, output, buffers, Integer.MAX_VALUE);
-        // The filter stops early when it had to grow the output: what it did not read is given again.
-        reader.unread(chunk.remaining() - result.bytesRead());
-        ByteBuffer kept = result.outputBuffer().flip();
-        if (kept.hasRemaining()) {
-            cleaned.append(kept);
+    private void rewrite(ByteBuffer chunk, CleanedSegment cleaned) {
+        batch.over(chunk);
+        while (batch.next()) {
+            ByteBuffer retained = filter.retain(batch);
+            if (retained.remaining() > output.remaining()) {
+                flush(cleaned);
+            }
+            if (retained.remaining() > output.remaining()) {
+                cleaned.append(retained);
+            } else {
+                output.put(retained);
+            }
+        }
+        flush(cleaned);
+    }
+
+    private void flush(CleanedSegment cleaned) {
+        if (output.position() > 0) {
+            cleaned.append(output.flip());
+            output.clear();
         }
     }
 

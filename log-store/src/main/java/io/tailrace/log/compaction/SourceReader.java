@@ -61,11 +61,6 @@ final class SourceReader implements AutoCloseable {
         return chunk;
     }
 
-    /** Steps back over bytes at the end of the last chunk, to be given again. */
-    void unread(int bytes) {
-        position -= bytes;
-    }
-
     private void read(int bytes) {
         if (chunk.capacity() < bytes) {
             chunk = ByteBuffer.allocate(bytes);

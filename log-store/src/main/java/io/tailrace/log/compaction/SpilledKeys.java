@@ -9,7 +9,6 @@ import java.nio.LongBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -187,7 +186,7 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     }
 
     @Override
-    public boolean isNewest(Record record, long number) {
+    public boolean isNewest(ByteBuffer key, long offset, long number) {
         LongBuffer bits = outdated;
         if (bits == null) {
             throw new IllegalStateException("it is not known yet which records are the newest");

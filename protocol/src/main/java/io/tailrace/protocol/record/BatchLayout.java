@@ -60,7 +60,7 @@ public final class BatchLayout {
     static final int TIMESTAMP_TYPE_MASK = 0x08;
     static final int TRANSACTIONAL_MASK = 0x10;
     static final int CONTROL_MASK = 0x20;
-    static final int DELETE_HORIZON_MASK = 0x40;
+    public static final int DELETE_HORIZON_MASK = 0x40;
 
     private BatchLayout() {}
 }

@@ -31,8 +31,16 @@ public final class SnappyBlocks {
         if (batch.compressionId() != CompressionType.SNAPPY.id) {
             return 0;
         }
-        ByteBuffer bytes = batch.slice();
-        bytes.position(BatchLayout.HEADER_BYTES);
+        return largestBytes(batch.slice().position(BatchLayout.HEADER_BYTES));
+    }
+
+    /**
+     * Returns the unpacked size of the largest block in the remaining bytes of {@code compressed}.
+     *
+     * @throws CorruptRecordException a block claims more than its bytes can hold
+     */
+    public static int largestBytes(ByteBuffer compressed) {
+        ByteBuffer bytes = compressed.slice();
         if (bytes.remaining() < HEADER_BYTES || bytes.getLong(bytes.position()) != MAGIC) {
             return unpackedBytes(bytes, bytes.remaining());
         }
