@@ -6,17 +6,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.share.GivenUp;
 import io.tailrace.cluster.share.ShareKey;
+import io.tailrace.log.append.DecompressionLimits;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /**
@@ -54,12 +55,13 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
         List<SimpleRecord> letters = new ArrayList<>();
         long bytes = 0;
         long upTo = -1;
-        for (RecordBatch batch : SlicedBatches.all(found.records()).batches()) {
-            if (due.stream()
-                            .anyMatch(
-                                    range -> range.first() <= batch.lastOffset() && batch.baseOffset() <= range.last())
-                    && !batch.isControlBatch()) {
-                try (CloseableIterator<Record> records = batch.streamingIterator(BufferSupplier.NO_CACHING)) {
+        RecordBatchView batch =
+                new RecordBatchView().over(SlicedBatches.all(found.records()).buffer());
+        while (batch.next()) {
+            boolean isDue = due.stream()
+                    .anyMatch(range -> range.first() <= batch.lastOffset() && batch.baseOffset() <= range.last());
+            if (isDue && !batch.isControl()) {
+                try (CloseableIterator<Record> records = DecompressionLimits.DEFAULT.records(batch)) {
                     while (records.hasNext()) {
                         Record record = records.next();
                         for (GivenUp range : due) {
@@ -73,6 +75,21 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                             return new Letters(letters, upTo);
                         }
                     }
+                } catch (KafkaException unreadable) {
+                    // A malformed or huge record is what a dead-letter topic is for: its letter only names the origin.
+                    for (GivenUp range : due) {
+                        long first = Math.max(range.first(), Math.max(upTo + 1, batch.baseOffset()));
+                        for (long offset = first; offset <= Math.min(range.last(), batch.lastOffset()); offset++) {
+                            letters.add(new SimpleRecord(
+                                    batch.maxTimestamp(),
+                                    (byte[]) null,
+                                    null,
+                                    headers(List.of(), offset, range.deliveries())));
+                            if (letters.size() >= most) {
+                                return new Letters(letters, offset);
+                            }
+                        }
+                    }
                 }
             }
             upTo = batch.lastOffset();
@@ -81,13 +98,18 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     }
 
     private SimpleRecord letter(Record record, int deliveries) {
-        List<Header> headers = new ArrayList<>();
-        if (copy) {
-            headers.addAll(List.of(record.headers()));
-        }
+        return new SimpleRecord(
+                record.timestamp(),
+                copy ? Utils.toNullableArray(record.key()) : null,
+                copy ? Utils.toNullableArray(record.value()) : null,
+                headers(copy ? List.of(record.headers()) : List.of(), record.offset(), deliveries));
+    }
+
+    private Header[] headers(List<Header> copied, long offset, int deliveries) {
+        List<Header> headers = new ArrayList<>(copied);
         add(headers, TOPIC, topic);
         add(headers, PARTITION, String.valueOf(origin.partition()));
-        add(headers, OFFSET, String.valueOf(record.offset()));
+        add(headers, OFFSET, String.valueOf(offset));
         add(headers, GROUP, origin.groupId());
         add(headers, PREFIX + "delivery.count", String.valueOf(deliveries));
         add(
@@ -96,11 +118,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                 deliveries >= deliveryLimit
                         ? "Offset delivery count exceeded the threshold."
                         : "Offset rejected by client.");
-        return new SimpleRecord(
-                record.timestamp(),
-                copy ? Utils.toNullableArray(record.key()) : null,
-                copy ? Utils.toNullableArray(record.value()) : null,
-                headers.toArray(Header[]::new));
+        return headers.toArray(Header[]::new);
     }
 
     private static void add(List<Header> headers, String name, String value) {
@@ -115,9 +133,11 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     /** The offsets of this origin's records among letters, as they stand there. */
     Set<String> offsetsIn(Read.Result letters) {
         Set<String> offsets = new HashSet<>();
-        for (RecordBatch batch : SlicedBatches.all(letters.records()).batches()) {
-            if (!batch.isControlBatch()) {
-                try (CloseableIterator<Record> records = batch.streamingIterator(BufferSupplier.NO_CACHING)) {
+        RecordBatchView batch =
+                new RecordBatchView().over(SlicedBatches.all(letters.records()).buffer());
+        while (batch.next()) {
+            if (!batch.isControl()) {
+                try (CloseableIterator<Record> records = DecompressionLimits.DEFAULT.records(batch)) {
                     while (records.hasNext()) {
                         Header[] headers = records.next().headers();
                         if (topic.equals(last(headers, TOPIC))
@@ -126,6 +146,8 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                             offsets.add(last(headers, OFFSET));
                         }
                     }
+                } catch (KafkaException unreadable) {
+                    // Another producer wrote this batch, as letters are always readable.
                 }
             }
         }

@@ -4,17 +4,21 @@ package io.tailrace.broker.share;
 import io.tailrace.cluster.share.RecordKeys;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
+import io.tailrace.log.append.RecordCursor;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Unpacks what a read has found. Reads files, so it runs on a worker thread. */
 final class SlicedBatches {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SlicedBatches.class);
 
     private SlicedBatches() {}
 
@@ -42,18 +46,19 @@ final class SlicedBatches {
         return MemoryRecords.readableRecords(all.flip());
     }
 
-    /** The keys of one batch. */
+    /** Returns the keys of one batch. Records that cannot be read count as records without a key. */
     static RecordKeys keys(ByteBuffer batch) {
         RecordKeys keys = new RecordKeys();
-        for (RecordBatch each : MemoryRecords.readableRecords(batch).batches()) {
-            try (CloseableIterator<Record> records = each.streamingIterator(BufferSupplier.NO_CACHING)) {
-                while (records.hasNext()) {
-                    Record record = records.next();
-                    if (record.hasKey()) {
-                        keys.add(record.offset(), hash(Utils.toArray(record.key())));
-                    }
+        try (RecordCursor record = new RecordCursor(BufferSupplier.NO_CACHING)) {
+            record.open(new RecordBatchView().at(batch, batch.position()));
+            while (record.next()) {
+                record.readKey();
+                if (record.hasKey()) {
+                    keys.add(record.offset(), hash(Utils.toArray(record.key())));
                 }
             }
+        } catch (KafkaException malformed) {
+            LOG.debug("cannot read all keys of a batch; its consumer will report it", malformed);
         }
         return keys;
     }

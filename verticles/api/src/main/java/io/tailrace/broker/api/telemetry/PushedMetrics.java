@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.telemetry;
 
+import io.tailrace.protocol.record.SnappyBlocks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,6 +34,10 @@ final class PushedMetrics {
      * @throws IOException if the bytes are no metrics, or too many
      */
     static List<Sample> read(ByteBuffer pushed, CompressionType compression, int maxBytes) throws IOException {
+        // Snappy allocates what a block claims before the limit below applies.
+        if (compression == CompressionType.SNAPPY && SnappyBlocks.largestBytes(pushed) > maxBytes) {
+            throw new IOException("the metrics decompress to more than " + maxBytes + " bytes");
+        }
         ByteBuffer bytes = ClientTelemetryUtils.decompress(pushed, compression, maxBytes);
         List<Sample> samples = new ArrayList<>();
         MetricsData.parseFrom(bytes).getResourceMetricsList().forEach(resource -> resource.getScopeMetricsList()
