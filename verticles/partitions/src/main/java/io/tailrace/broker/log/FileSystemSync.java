@@ -38,8 +38,8 @@ final class FileSystemSync {
         /** Returns how many bytes all programs have written and the kernel has not. */
         long dirtyBytes() throws IOException;
 
-        /** Syncs the file system of this file; returns false if that fails. */
-        boolean syncFileSystem(FileChannel file);
+        /** Syncs the file system of this file; returns 0, or the errno of a failure. */
+        int syncFileSystem(FileChannel file);
 
         /** Returns false if the kernel has failed to write a page of this file. It reports the same errors as {@code fdatasync}. */
         boolean wasWritten(FileChannel file);
@@ -88,8 +88,8 @@ final class FileSystemSync {
     /**
      * Blocks until the files are durable.
      *
-     * @return false if it did nothing, and the caller must sync each file
-     * @throws StorageException if the sync failed
+     * @return false if the caller must sync each file
+     * @throws StorageException if one of the files could not be written
      */
     boolean sync(Path directory, List<DiskFile> files) {
         List<FileChannel> channels = new ArrayList<>(files.size());
@@ -100,8 +100,19 @@ final class FileSystemSync {
             return false;
         }
         long began = clock.getAsLong();
-        if (!kernel.syncFileSystem(channels.getFirst()) || !channels.stream().allMatch(kernel::wasWritten)) {
-            throw new StorageException(StorageException.Kind.IO, "cannot sync the file system of " + directory);
+        int errno = kernel.syncFileSystem(channels.getFirst());
+        if (errno != 0) {
+            // The error may belong to any file of the file system. Each of our files still reports its own.
+            LOG.warn(
+                    "syncfs failed for the file system of {} with errno {}; the node syncs each file instead",
+                    directory,
+                    errno);
+            pause();
+            return false;
+        }
+        // This check consumes a file's error, so a later sync of that file would succeed.
+        if (!channels.stream().allMatch(kernel::wasWritten)) {
+            throw new StorageException(StorageException.Kind.IO, "the kernel could not write a file in " + directory);
         }
         // After overwrites that change no metadata, syncfs need not flush the device's cache. This call does.
         files.getFirst().sync();
@@ -168,7 +179,7 @@ final class FileSystemSync {
         }
     }
 
-    private void pause() {
+    private synchronized void pause() {
         pausedUntilNanos = clock.getAsLong() + PAUSE_NANOS;
         usualNanos = SLOW_NANOS / 2;
     }

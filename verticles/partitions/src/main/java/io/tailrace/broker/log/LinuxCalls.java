@@ -8,7 +8,9 @@ import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.nio.Buffer;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,6 +34,10 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     /** The line "Dirty:" is in this part of {@code /proc/meminfo}. */
     private static final int MEMINFO_BYTES = 1024;
 
+    /** Receives the errno of a call, which is all that Linux captures. */
+    private static final ThreadLocal<ByteBuffer> CALL_STATE =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(Long.BYTES).order(ByteOrder.nativeOrder()));
+
     private final MethodHandle descriptor;
     private final MethodHandle syncfs;
     private final MethodHandle syncFileRange;
@@ -50,9 +56,10 @@ final class LinuxCalls implements FileSystemSync.Kernel {
         number.setAccessible(true);
         MethodHandles.Lookup lookup = MethodHandles.lookup();
         descriptor = MethodHandles.filterReturnValue(lookup.unreflectGetter(field), lookup.unreflect(number));
-        syncfs = function("syncfs", "JAVA_INT");
-        syncFileRange = function("sync_file_range", "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
-        advise = function("posix_fadvise", "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
+        MethodHandle segment = lookup.unreflect(foreign("MemorySegment").getMethod("ofBuffer", Buffer.class));
+        syncfs = MethodHandles.filterArguments(function("syncfs", true, "JAVA_INT"), 0, segment);
+        syncFileRange = function("sync_file_range", false, "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
+        advise = function("posix_fadvise", false, "JAVA_INT", "JAVA_LONG", "JAVA_LONG", "JAVA_INT");
         meminfo = FileChannel.open(Path.of("/proc/meminfo"));
     }
 
@@ -117,9 +124,10 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     }
 
     @Override
-    public boolean syncFileSystem(FileChannel file) {
+    public int syncFileSystem(FileChannel file) {
         try {
-            return (int) syncfs.invokeExact(number(file)) == 0;
+            ByteBuffer state = CALL_STATE.get();
+            return (int) syncfs.invokeExact((Buffer) state, number(file)) == 0 ? 0 : state.getInt(0);
         } catch (Throwable e) {
             throw new IllegalStateException("cannot call syncfs", e);
         }
@@ -154,8 +162,14 @@ final class LinuxCalls implements FileSystemSync.Kernel {
         }
     }
 
-    /** Links a function of the C library that returns an int. The parameters are names of constants in {@code ValueLayout}. */
-    private static MethodHandle function(String name, String... parameters) throws ReflectiveOperationException {
+    /**
+     * Links a function of the C library that returns an int.
+     *
+     * @param capturesErrno whether the handle takes a segment for the errno as its first argument
+     * @param parameters names of constants in {@code ValueLayout}
+     */
+    private static MethodHandle function(String name, boolean capturesErrno, String... parameters)
+            throws ReflectiveOperationException {
         Object linker = foreign("Linker").getMethod("nativeLinker").invoke(null);
         Object library = foreign("Linker").getMethod("defaultLookup").invoke(linker);
         Object found = foreign("SymbolLookup").getMethod("find", String.class).invoke(library, name);
@@ -166,7 +180,11 @@ final class LinuxCalls implements FileSystemSync.Kernel {
         Object signature = foreign("FunctionDescriptor")
                 .getMethod("of", foreign("MemoryLayout"), layouts.getClass())
                 .invoke(null, layout("JAVA_INT"), layouts);
-        Object options = Array.newInstance(foreign("Linker$Option"), 0);
+        Object options = Array.newInstance(foreign("Linker$Option"), capturesErrno ? 1 : 0);
+        if (capturesErrno) {
+            Method capture = foreign("Linker$Option").getMethod("captureCallState", String[].class);
+            Array.set(options, 0, capture.invoke(null, (Object) new String[] {"errno"}));
+        }
         return (MethodHandle) foreign("Linker")
                 .getMethod(
                         "downcallHandle", foreign("MemorySegment"), foreign("FunctionDescriptor"), options.getClass())

@@ -27,6 +27,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The rules run on a simulated kernel and clock; the last test calls the real kernel. */
 class FileSystemSyncTest {
 
+    private static final int EBADF = 9;
+    private static final int ENOSPC = 28;
+
     @TempDir
     Path directory;
 
@@ -64,10 +67,10 @@ class FileSystemSyncTest {
         }
 
         @Override
-        public boolean syncFileSystem(FileChannel file) {
+        public int syncFileSystem(FileChannel file) {
             syncs++;
             nowNanos += syncNanos;
-            return !fails;
+            return fails ? ENOSPC : 0;
         }
 
         @Override
@@ -176,10 +179,12 @@ class FileSystemSyncTest {
     }
 
     @Test
-    void failsIfTheCallFails() {
+    void leavesTheDecisionToEachFileIfTheCallFails() {
         kernel.fails = true;
 
-        assertThatThrownBy(this::sync).isInstanceOf(StorageException.class).hasMessageContaining(directory.toString());
+        assertThat(sync()).isFalse();
+        assertThat(sync()).isFalse();
+        assertThat(kernel.syncs).as("it pauses after the failure").isOne();
     }
 
     @Test
@@ -213,11 +218,11 @@ class FileSystemSyncTest {
         assertThat(linux.contains(directory, file)).isTrue();
         assertThat(linux.contains(Path.of("/proc"), file)).isFalse();
         assertThat(linux.dirtyBytes()).isBetween(0L, 1L << 42);
-        assertThat(linux.syncFileSystem(file)).isTrue();
+        assertThat(linux.syncFileSystem(file)).isZero();
         assertThat(linux.wasWritten(file)).isTrue();
 
         file.close();
-        assertThat(linux.syncFileSystem(file)).isFalse();
+        assertThat(linux.syncFileSystem(file)).isEqualTo(EBADF);
         assertThat(linux.wasWritten(file)).isFalse();
     }
 
