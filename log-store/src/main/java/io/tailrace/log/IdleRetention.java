@@ -3,25 +3,37 @@ package io.tailrace.log;
 
 import io.tailrace.log.LogConfig.RetentionConfig;
 import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.DiskFile;
 import io.tailrace.log.segment.SegmentFiles;
 import io.tailrace.log.segment.SegmentListing;
+import io.tailrace.protocol.record.BatchLayout;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Decides from the names, sizes and times of its files whether an unloaded log is worth loading for retention.
+ * Decides from its files when an unloaded log is worth loading for retention.
  *
- * <p>The time of a file stands for that of its records, as it is at least as late for what producers write as it happens. A log that is not in
- * use and was given old records late, by a copy, keeps them until they have lain here for {@code retention.ms}, or until it is used.
+ * <p>Retention follows the timestamps of the records. Until a log has been loaded once, only a lower bound of them is known, so
+ * it may be loaded early but never late.
  */
 final class IdleRetention {
 
     private IdleRetention() {}
 
-    /** Nothing is, unless the log is used. */
+    /** For the timestamp of a log that was never loaded. */
+    static final long UNKNOWN = Long.MIN_VALUE;
+
+    private static final int TIME_INDEX_ENTRY_BYTES = 12;
+
+    /** Retention has nothing to do unless the log is used. */
     static final long NEVER = Long.MAX_VALUE;
 
-    /** From when on there may be deleted files, or the oldest segment may have had its time, or more than that: 0 or more, {@link #NEVER} at most. Holds until the log is used. */
-    static long dueMs(Disk disk, Path directory, RetentionConfig config, long logStartOffset) {
+    /**
+     * Returns the time from which retention may find something to delete, or {@link #NEVER}. It holds until the log is used.
+     *
+     * @param firstSegmentMs the greatest timestamp of the first segment, -1 if it has none, or {@link #UNKNOWN}
+     */
+    static long dueMs(Disk disk, Path directory, RetentionConfig config, long logStartOffset, long firstSegmentMs) {
         SegmentListing listing = new SegmentListing(disk, directory);
         if (listing.names().stream().anyMatch(name -> name.endsWith(SegmentFiles.DELETED))) {
             return 0; // the last process ended before it removed them; loading the log does
@@ -40,15 +52,37 @@ final class IdleRetention {
         if (!config.deletes()) {
             return NEVER;
         }
-        return isLarge(listing, config, bases, firstBytes) ? 0 : oldMs(disk, directory, config, bases[0]);
-    }
-
-    private static long oldMs(Disk disk, Path directory, RetentionConfig config, long base) {
+        if (isLarge(listing, config, bases, firstBytes)) {
+            return 0;
+        }
         if (config.retentionMs() < 0) {
             return NEVER;
         }
-        long modifiedMs = disk.modifiedMs(directory.resolve(SegmentFiles.name(base, SegmentFiles.LOG)));
-        return config.retentionMs() < NEVER - modifiedMs ? modifiedMs + config.retentionMs() + 1 : NEVER;
+        long newestMs =
+                firstSegmentMs >= 0 ? firstSegmentMs : lowerBoundMs(disk, listing, bases[0], firstSegmentMs == UNKNOWN);
+        return config.retentionMs() < NEVER - newestMs ? newestMs + config.retentionMs() + 1 : NEVER;
+    }
+
+    /** Records without timestamps are as old as their file. Its time also limits what a damaged index can claim. */
+    private static long lowerBoundMs(Disk disk, SegmentListing listing, long base, boolean mayHaveTimestamps) {
+        Path segment = listing.directory().resolve(SegmentFiles.name(base, SegmentFiles.LOG));
+        long timestampMs = -1;
+        if (mayHaveTimestamps) {
+            long entries = listing.sizeBytes(base, SegmentFiles.TIME_INDEX) / TIME_INDEX_ENTRY_BYTES;
+            Path index = listing.directory().resolve(SegmentFiles.name(base, SegmentFiles.TIME_INDEX));
+            timestampMs = entries > 0
+                    ? readLong(disk, index, (entries - 1) * TIME_INDEX_ENTRY_BYTES)
+                    : readLong(disk, segment, BatchLayout.MAX_TIMESTAMP);
+        }
+        long modifiedMs = disk.modifiedMs(segment);
+        return timestampMs < 0 ? modifiedMs : Math.min(timestampMs, modifiedMs);
+    }
+
+    private static long readLong(Disk disk, Path path, long position) {
+        try (DiskFile file = disk.open(path, Disk.OpenMode.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
+            return file.read(bytes, position) == Long.BYTES ? bytes.getLong(0) : -1;
+        }
     }
 
     private static boolean isLarge(SegmentListing listing, RetentionConfig config, long[] bases, long firstBytes) {

@@ -4,13 +4,14 @@ package io.tailrace.log;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.epoch.LeaderEpochs;
-import io.tailrace.log.producer.ProducerSnapshot;
+import io.tailrace.log.producer.Eviction;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.RestingLog;
 import java.nio.file.Path;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,13 @@ final class LogState {
     private long sizeBytes;
     private long forgottenUpTo;
     private long idleRetentionMs = UNKNOWN;
+
+    /** The greatest timestamp of the first segment when the log was unloaded. */
+    private long firstSegmentMs = IdleRetention.UNKNOWN;
+
+    /** How many producers {@link ProducerMemory} counts for this log. */
+    private int producerCount;
+
     private @Nullable LoadedLog loaded;
     private @Nullable LeaderEpochs epochsAtReload;
     private @Nullable ProducerStates producersAtReload;
@@ -136,8 +144,8 @@ final class LogState {
     /** {@link IdleRetention#dueMs}. */
     long idleRetentionMs() {
         if (idleRetentionMs == UNKNOWN) {
-            idleRetentionMs =
-                    IdleRetention.dueMs(shard.bench().disk(), files.directory(), config.retention(), logStartOffset);
+            idleRetentionMs = IdleRetention.dueMs(
+                    shard.bench().disk(), files.directory(), config.retention(), logStartOffset, firstSegmentMs);
         }
         return idleRetentionMs;
     }
@@ -261,6 +269,7 @@ final class LogState {
             shard.inMemory().add(this, shard.nowMs());
         }
         log.onLoaded(found);
+        countProducers();
         return found;
     }
 
@@ -342,12 +351,11 @@ final class LogState {
         }
         isListed = false;
         if (known != null) {
-            RestingLog left = new RestingLog(
-                    known.epochs(),
-                    ProducerSnapshot.encode(known.producers().remembered()).array(),
-                    known.producers().heardMs());
+            RestingLog left = RestingLog.of(known.epochs(), known.producers());
+            firstSegmentMs = known.segments().first().maxTimestampMs();
             unload();
             resting = left;
+            countProducers();
             files.rest();
             idleRetentionMs = UNKNOWN; // it was written to since its files were looked at
         }
@@ -402,6 +410,42 @@ final class LogState {
             known.segments().close();
             loaded = null;
         }
+        countProducers();
+    }
+
+    /** Reports a changed number of producers to the shard, which may evict some of any log. */
+    void countProducers() {
+        int before = producerCount;
+        if (loaded != null) {
+            producerCount = loaded.producers().size();
+        } else {
+            producerCount = resting == null ? 0 : resting.heardMs().length;
+        }
+        if (producerCount != before) {
+            shard.producers().update(this, before, producerCount);
+        }
+    }
+
+    /** See {@link ProducerStates#evictableWritesMs}. An unloaded log has no open transaction. */
+    LongStream evictableWritesMs() {
+        if (loaded != null) {
+            return loaded.producers().evictableWritesMs();
+        }
+        return resting == null ? LongStream.empty() : LongStream.of(resting.heardMs());
+    }
+
+    void evictProducers(Eviction eviction) {
+        RestingLog known = resting;
+        if (loaded != null) {
+            loaded.producers().evict(eviction);
+        } else if (known != null && evictableWritesMs().anyMatch(ms -> ms <= eviction.cutoffMs())) {
+            ProducerStates producers =
+                    known.restore(shard.config().producers(), logEndOffset, forgottenUpTo, shard.nowMs());
+            producers.evict(eviction);
+            forgottenUpTo = producers.forgottenUpTo();
+            resting = RestingLog.of(known.epochs(), producers);
+        }
+        countProducers();
     }
 
     /** The log is about to go, and whatever a crash left of it. */

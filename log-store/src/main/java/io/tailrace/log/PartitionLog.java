@@ -310,6 +310,7 @@ public final class PartitionLog {
         LoadedLog inMemory = state.inMemory();
         if (inMemory != null) {
             inMemory.producers().expire(nowMs);
+            state.countProducers();
         }
     }
 

@@ -170,6 +170,11 @@ public final class ShardLog implements AutoCloseable {
         return Optional.ofNullable(logs.get(partition));
     }
 
+    /** Returns how many producers the logs remember, and how many were evicted. */
+    public ProducerMemory producerMemory() {
+        return state.producers();
+    }
+
     /** Logs on their way from one log directory to another. */
     public LogMoves moves() {
         return moves;

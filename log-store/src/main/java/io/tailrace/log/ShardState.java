@@ -29,6 +29,7 @@ final class ShardState {
     private final FileRooms rooms = new FileRooms();
     private final WriteBack writeBack = new WriteBack();
     private final LogsInMemory<LogState> inMemory;
+    private final ProducerMemory producers;
     private final Set<TopicPartition> changed = new LinkedHashSet<>();
     private boolean isCheckpointDue;
     private boolean isCheckpointNeeded;
@@ -40,6 +41,7 @@ final class ShardState {
 
     ShardState(LogDirectories directories, ShardLogConfig config, long nowMs) {
         this.config = config;
+        this.producers = new ProducerMemory(config.producers());
         this.bench = new Workbench(new OpenFiles(directories.disk(), config.maxOpenFiles()), config.room());
         this.inMemory = new LogsInMemory<>(config.maxLogsInMemory(), LogState::usedAtMs);
         this.firstSequence = directories.firstSequence();
@@ -142,6 +144,10 @@ final class ShardState {
     /** The sequence of the last checkpoint that was made, on disk or not. */
     long checkpointSequence() {
         return checkpointSequence;
+    }
+
+    ProducerMemory producers() {
+        return producers;
     }
 
     long nextCheckpointSequence() {

@@ -105,6 +105,7 @@ final class Staging {
             }
         }
         view.clear();
+        state.countProducers();
         if (!isWide) {
             batches.add(buffer);
         }

@@ -79,18 +79,18 @@ class RetentionTest {
     }
 
     @Test
-    void anIdleLogIsLoadedForRetentionOnlyIfItsFilesAreOldOrMany() {
+    void anIdleLogIsLoadedForRetentionOnlyIfItsRecordsAreOldOrMany() {
         String[] settings = {
             "retention.ms", "1000", "retention.bytes", "2000", TopicSettings.INTERNAL_SEGMENT_BYTES, "250"
         };
         PartitionLog log = log(settings);
         for (int i = 0; i < 10; i++) {
-            write(log, i);
+            write(log, 500);
         }
         shard.close();
         ShardLog again = Logs.open(disk, Path.of("/data"), log.config());
         PartitionLog idle = again.partition(PARTITION).orElseThrow();
-        disk.allModifiedMs(500);
+        disk.allModifiedMs(1_400);
 
         assertThat(idle.mayHaveOldSegments(1_500)).as("not old, not large").isFalse();
         assertThat(idle.mayHaveOldSegments(1_501)).as("old").isTrue();
@@ -105,7 +105,7 @@ class RetentionTest {
 
     @Test
     void theFilesOfAnIdleLogAreInspectedOnce() {
-        write(log("retention.ms", "1000"), 0);
+        write(log("retention.ms", "1000"), 500);
         shard.close();
         disk.allModifiedMs(500);
         ShardLog again = Logs.open(disk, Path.of("/data"), config("retention.ms", "1000"));
@@ -116,6 +116,31 @@ class RetentionTest {
 
         assertThat(idle.mayHaveOldSegments(1_500)).isFalse();
         assertThat(idle.mayHaveOldSegments(1_501)).isTrue();
+    }
+
+    @Test
+    void anUnloadedLogExpiresByItsNewestRecord() {
+        PartitionLog log = log("retention.ms", "1000000");
+        write(log, 100);
+        write(log, 200);
+        disk.allModifiedMs(900_000);
+        shard.restIdle(900_000, rested -> {});
+        shard.restIdle(950_000, rested -> {});
+
+        assertThat(log.isInMemory()).isFalse();
+        assertThat(log.mayHaveOldSegments(1_000_200)).isFalse();
+        assertThat(log.mayHaveOldSegments(1_000_201)).isTrue();
+    }
+
+    @Test
+    void aLogThatWasNotUsedSinceACrashExpiresByItsRecords() {
+        write(log("retention.ms", "1000"), 100);
+        disk.allModifiedMs(1_000);
+        ShardLog again = Logs.open(disk, Path.of("/data"), config("retention.ms", "1000"));
+        PartitionLog idle = again.partition(PARTITION).orElseThrow();
+
+        assertThat(idle.mayHaveOldSegments(1_101)).isTrue();
+        assertThat(idle.deleteOldSegments(1_101, 1)).isOne();
     }
 
     @Test

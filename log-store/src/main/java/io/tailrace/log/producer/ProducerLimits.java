@@ -9,8 +9,9 @@ import java.util.concurrent.TimeUnit;
  * @param expirationMs {@code producer.id.expiration.ms}: how long an idle producer is remembered
  * @param verifiesTransactions {@code transaction.partition.verification.enable}: whether the first batch of a transaction
  *     needs a guard from {@link ProducerStates#beginVerification}
+ * @param maxProducers how many producers the logs of a shard remember together; a producer counts once for each log
  */
-public record ProducerLimits(long expirationMs, boolean verifiesTransactions) {
+public record ProducerLimits(long expirationMs, boolean verifiesTransactions, int maxProducers) {
 
     public static final ProducerLimits DEFAULT = new ProducerLimits(TimeUnit.DAYS.toMillis(1), false);
 
@@ -19,5 +20,15 @@ public record ProducerLimits(long expirationMs, boolean verifiesTransactions) {
             throw new IllegalArgumentException(
                     "producer.id.expiration.ms is " + expirationMs + ", has to be at least 1");
         }
+    }
+
+    /** Without a limit on the number of producers. */
+    public ProducerLimits(long expirationMs, boolean verifiesTransactions) {
+        this(expirationMs, verifiesTransactions, Integer.MAX_VALUE);
+    }
+
+    /** Returns how many producers stay after an eviction. It leaves room, because it looks at every producer. */
+    public int retainedProducers() {
+        return maxProducers - maxProducers / 5;
     }
 }

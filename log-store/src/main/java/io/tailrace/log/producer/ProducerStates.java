@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * moves past it, so {@link #append} hands out the {@link CompletedTransaction} and only {@link #complete} takes it from the
  * ongoing ones: if the index cannot be written, the stable offset stays (KAFKA-7866).
  *
- * <p>Times are arguments. Only {@link #expire} forgets producers; it runs on its own timer, independent of retention (KAFKA-9144,
- * KIP-854).
+ * <p>Times are arguments. Producers are forgotten independently of retention (KAFKA-9144, KIP-854): by {@link #expire} after a
+ * time, and by {@link #evict} when there are too many. A producer with an open transaction is never forgotten.
  */
 public final class ProducerStates {
 
@@ -56,6 +58,9 @@ public final class ProducerStates {
     private final TreeMap<Long, Transaction> ongoing = new TreeMap<>();
     private final TreeMap<Long, Transaction> unreplicated = new TreeMap<>();
     private final Verifications verifications = new Verifications();
+    /** Above this size the log evicts producers itself, so that loading it needs bounded memory too. */
+    private long evictAbove;
+
     private long endOffset;
 
     /** An unknown producer with a greater id has never written here. */
@@ -63,6 +68,7 @@ public final class ProducerStates {
 
     public ProducerStates(ProducerLimits limits) {
         this.limits = limits;
+        this.evictAbove = limits.maxProducers() + 1L;
     }
 
     /**
@@ -139,7 +145,7 @@ public final class ProducerStates {
     }
 
     private @Nullable CompletedTransaction appendData(RecordBatchView batch, long nowMs) {
-        ProducerState producer = producers.computeIfAbsent(batch.producerId(), ProducerState::new);
+        ProducerState producer = findOrAdd(batch.producerId());
         boolean begins = batch.isTransactional() && !producer.hasTransaction();
         producer.append(batch, nowMs);
         if (begins) {
@@ -156,7 +162,7 @@ public final class ProducerStates {
         if (marker == null) {
             return null;
         }
-        ProducerState producer = producers.computeIfAbsent(batch.producerId(), ProducerState::new);
+        ProducerState producer = findOrAdd(batch.producerId());
         long firstOffset = producer.transactionFirstOffset();
         producer.end(batch.producerEpoch(), marker, nowMs);
         verifications.forget(batch.producerId());
@@ -170,6 +176,15 @@ public final class ProducerStates {
                 lastOffset,
                 marker.aborted(),
                 stableAfter(firstOffset, lastOffset + 1));
+    }
+
+    private ProducerState findOrAdd(long producerId) {
+        if (producers.size() >= evictAbove && !knows(producerId)) {
+            evict(new Eviction(evictableWritesMs(), producers.size() - limits.retainedProducers()));
+            // Open transactions may keep the size above the limit.
+            evictAbove = Math.max(limits.maxProducers(), producers.size() * 5L / 4) + 1;
+        }
+        return producers.computeIfAbsent(producerId, ProducerState::new);
     }
 
     /** The least first offset of the ongoing transactions but the one at {@code firstOffset}. */
@@ -261,15 +276,31 @@ public final class ProducerStates {
      * @return how many were forgotten
      */
     public int expire(long nowMs) {
+        verifications.expire(nowMs - limits.expirationMs());
+        return forgetIf(producer -> isExpired(producer, nowMs));
+    }
+
+    /** Returns when each producer without an open transaction last wrote. */
+    public LongStream evictableWritesMs() {
+        return producers.values().stream()
+                .filter(producer -> !producer.hasTransaction())
+                .mapToLong(ProducerState::heardMs);
+    }
+
+    /** Forgets the producers that {@code eviction} selects, as if they had expired. */
+    public void evict(Eviction eviction) {
+        forgetIf(producer -> !producer.hasTransaction() && eviction.takes(producer.heardMs()));
+    }
+
+    private int forgetIf(Predicate<ProducerState> selected) {
         int before = producers.size();
         producers.values().removeIf(producer -> {
-            boolean expired = isExpired(producer, nowMs);
-            if (expired) {
+            boolean isSelected = selected.test(producer);
+            if (isSelected) {
                 forget(producer.producerId());
             }
-            return expired;
+            return isSelected;
         });
-        verifications.expire(nowMs - limits.expirationMs());
         return before - producers.size();
     }
 
@@ -306,18 +337,19 @@ public final class ProducerStates {
             Collection<ProducerDescription> snapshot, long offset, long forgottenUpTo, long[] heardMs, long nowMs) {
         reset(offset);
         this.forgottenUpTo = forgottenUpTo;
+        int place = 0;
         for (ProducerDescription description : snapshot) {
-            producers
-                    .computeIfAbsent(description.producerId(), ProducerState::new)
-                    .load(description);
+            boolean isNew = !knows(description.producerId());
+            ProducerState producer = findOrAdd(description.producerId());
+            producer.load(description);
+            if (isNew) {
+                producer.heard(heardMs[heardMs.length == 1 ? 0 : place++]);
+            }
             if (description.hasTransaction()) {
                 ongoing.put(description.transactionFirstOffset(), new Transaction(description.producerId(), NO_OFFSET));
             }
         }
-        int place = 0;
-        for (ProducerState producer : producers.values()) {
-            producer.heard(heardMs[heardMs.length == 1 ? 0 : place++]);
-        }
+
         expire(nowMs);
     }
 

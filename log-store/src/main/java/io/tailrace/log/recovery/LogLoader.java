@@ -8,9 +8,7 @@ import io.tailrace.log.disk.StorageException.Kind;
 import io.tailrace.log.epoch.EpochStart;
 import io.tailrace.log.epoch.LeaderEpochs;
 import io.tailrace.log.epoch.MalformedCheckpointException;
-import io.tailrace.log.producer.CorruptSnapshotException;
 import io.tailrace.log.producer.ProducerLimits;
-import io.tailrace.log.producer.ProducerSnapshot;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.segment.GapMarker;
 import io.tailrace.log.segment.Segment;
@@ -19,7 +17,6 @@ import io.tailrace.log.segment.SegmentListing;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.segment.Unsynced;
 import io.tailrace.log.segment.Workbench;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -106,17 +103,7 @@ public final class LogLoader {
             Unsynced unsynced) {
         SegmentListing listing = new SegmentListing(bench.disk(), directory);
         List<Segment> found = new TailRecovery(bench, listing, config, retired).resume(endOffset);
-        ProducerStates producers = new ProducerStates(producerLimits);
-        try {
-            producers.load(
-                    ProducerSnapshot.decode(ByteBuffer.wrap(resting.producers())),
-                    endOffset,
-                    forgottenUpTo,
-                    resting.heardMs(),
-                    nowMs);
-        } catch (CorruptSnapshotException e) {
-            throw new IllegalStateException("what was in memory has changed", e);
-        }
+        ProducerStates producers = resting.restore(producerLimits, endOffset, forgottenUpTo, nowMs);
         return new LoadedLog(
                 new Segments(bench, directory, found, unsynced, retired, nowMs),
                 resting.epochs(),

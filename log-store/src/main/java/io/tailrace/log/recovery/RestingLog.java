@@ -2,7 +2,11 @@
 package io.tailrace.log.recovery;
 
 import io.tailrace.log.epoch.LeaderEpochs;
+import io.tailrace.log.producer.CorruptSnapshotException;
+import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.producer.ProducerSnapshot;
+import io.tailrace.log.producer.ProducerStates;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -23,5 +27,23 @@ public record RestingLog(LeaderEpochs epochs, byte[] producers, long[] heardMs) 
     /** Of a log that was just created. */
     public static RestingLog empty() {
         return new RestingLog(new LeaderEpochs(), NO_PRODUCERS, NEVER);
+    }
+
+    /** Returns the summary of a log that is being unloaded. */
+    public static RestingLog of(LeaderEpochs epochs, ProducerStates producers) {
+        return new RestingLog(
+                epochs, ProducerSnapshot.encode(producers.remembered()).array(), producers.heardMs());
+    }
+
+    /** Returns the producers, without those that have expired by {@code nowMs}. */
+    public ProducerStates restore(ProducerLimits limits, long endOffset, long forgottenUpTo, long nowMs) {
+        ProducerStates restored = new ProducerStates(limits);
+        try {
+            restored.load(
+                    ProducerSnapshot.decode(ByteBuffer.wrap(producers)), endOffset, forgottenUpTo, heardMs, nowMs);
+        } catch (CorruptSnapshotException e) {
+            throw new IllegalStateException("what was in memory has changed", e);
+        }
+        return restored;
     }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
+import io.tailrace.log.ProducerMemory;
 import io.tailrace.log.RemovalTicket;
 import io.tailrace.log.disk.StorageException;
 import io.vertx.core.Context;
@@ -33,6 +35,9 @@ final class Housekeeping {
     private final WorkerExecutor removalThread;
 
     private final ArrayDeque<PartitionKey> round = new ArrayDeque<>();
+    private final StateMemory producerMemory;
+    private long reportedProducers;
+    private long reportedEvictions;
     private long nextRoundMs;
     private boolean busy;
     private boolean removing;
@@ -41,6 +46,7 @@ final class Housekeeping {
 
     Housekeeping(Vertx vertx, HostedPartitions partitions, Runnable onLogLost, long retentionCheckMs, long nowMs) {
         this.onLogLost = onLogLost;
+        this.producerMemory = StateMemory.of(vertx, StateMemory.Kind.PRODUCERS);
         this.removalThread = vertx.createSharedWorkerExecutor("tailrace-removal", 1);
         this.partitions = partitions;
         this.retentionCheckMs = retentionCheckMs;
@@ -56,11 +62,29 @@ final class Housekeeping {
             }
         }
         partitions.shardLog().tick(nowMs);
+        reportProducers(nowMs);
         if (!busy) {
             step(shard);
         }
         if (!removing) {
             remove(nowMs);
+        }
+    }
+
+    private void reportProducers(long nowMs) {
+        ProducerMemory producers = partitions.shardLog().producerMemory();
+        producerMemory.add((producers.size() - reportedProducers) * LogMemoryShare.PRODUCER_BYTES);
+        reportedProducers = producers.size();
+        long evicted = producers.evicted() - reportedEvictions;
+        reportedEvictions = producers.evicted();
+        producerMemory.overflowed(evicted);
+        if (evicted > 0 && producerMemory.shouldWarn(nowMs)) {
+            LOG.warn(
+                    "too many producers: a shard remembers at most {} pairs of producer and partition, and evicted {} that were idle for"
+                            + " {} ms or more. Their retries can be stored twice. Reuse producers, or raise TAILRACE_HEAP",
+                    producers.maxSize(),
+                    evicted,
+                    Math.max(0, nowMs - producers.lastCutoffMs()));
         }
     }
 

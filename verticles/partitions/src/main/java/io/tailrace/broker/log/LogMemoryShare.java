@@ -12,6 +12,11 @@ public final class LogMemoryShare {
 
     private static final int LEAST = 500;
 
+    /** What a log needs to remember one producer. */
+    static final int PRODUCER_BYTES = 350;
+
+    private static final int MIN_PRODUCERS = 2_000;
+
     private LogMemoryShare() {}
 
     /** @param shards how many there are on the node, 1 or more */
@@ -21,5 +26,10 @@ public final class LogMemoryShare {
 
     static int ofShard(long heapBytes, int shards) {
         return Math.clamp(heapBytes / 2 / LOG_BYTES / shards, LEAST, Integer.MAX_VALUE);
+    }
+
+    /** Returns how many producers a shard with room for {@code logs} remembers: they may take a quarter as much, an eighth of the heap. */
+    static int producersOfShard(int logs) {
+        return Math.clamp((long) logs * LOG_BYTES / 4 / PRODUCER_BYTES, MIN_PRODUCERS, Integer.MAX_VALUE);
     }
 }

@@ -32,6 +32,6 @@ public record ShardRules(
                 maxLogsInMemory,
                 minFreeBytes,
                 ShardLogConfig.DEFAULT_CHECKPOINT_INTERVAL_MS,
-                new ProducerLimits(producerIdExpirationMs, true));
+                new ProducerLimits(producerIdExpirationMs, true, LogMemoryShare.producersOfShard(maxLogsInMemory)));
     }
 }
