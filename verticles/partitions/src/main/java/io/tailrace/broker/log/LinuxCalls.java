@@ -34,10 +34,6 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     /** The line "Dirty:" is in this part of {@code /proc/meminfo}. */
     private static final int MEMINFO_BYTES = 1024;
 
-    /** Receives the errno of a call, which is all that Linux captures. */
-    private static final ThreadLocal<ByteBuffer> CALL_STATE =
-            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(Long.BYTES).order(ByteOrder.nativeOrder()));
-
     private final MethodHandle descriptor;
     private final MethodHandle syncfs;
     private final MethodHandle syncFileRange;
@@ -126,7 +122,8 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     @Override
     public int syncFileSystem(FileChannel file) {
         try {
-            ByteBuffer state = CALL_STATE.get();
+            // On Linux the captured state is the errno alone.
+            ByteBuffer state = ByteBuffer.allocateDirect(Integer.BYTES).order(ByteOrder.nativeOrder());
             return (int) syncfs.invokeExact((Buffer) state, number(file)) == 0 ? 0 : state.getInt(0);
         } catch (Throwable e) {
             throw new IllegalStateException("cannot call syncfs", e);
