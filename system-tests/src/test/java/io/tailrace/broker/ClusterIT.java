@@ -202,7 +202,7 @@ class ClusterIT {
         cluster.close();
         cluster = new ClusterProcesses(dir, 4);
         for (int node = 1; node <= 3; node++) {
-            cluster.start(node);
+            cluster.start(node, "cluster.begin.nodes", "3");
         }
         allThere(1, 2, 3);
         cluster.start(4);

@@ -120,6 +120,11 @@ final class ClusterSeat {
         return membership.flatMap(DirectMembership::bus);
     }
 
+    /** Returns why this node is not ready, if another cluster serves at its configured addresses. */
+    Optional<String> conflict() {
+        return formation.flatMap(ClusterFormation::conflict);
+    }
+
     PeerTransport transport() {
         return transport;
     }

@@ -87,7 +87,8 @@ class RollingIT {
     }
 
     private void start(int node) throws Exception {
-        cluster.start(node, "leader.imbalance.check.interval.seconds", "5");
+        cluster.start(
+                node, "cluster.begin.nodes", Integer.toString(NODES), "leader.imbalance.check.interval.seconds", "5");
     }
 
     private void create() throws Exception {

@@ -72,7 +72,7 @@ public record ClusterConfig(
             "controller.quorum.bootstrap.servers",
             "",
             "host:port of cluster.listener of all nodes, separated by commas; the same list on every node",
-            "Nodes to contact at the start. A node without data joins their cluster, or forms one with more than half of"
+            "Nodes to contact at the start. A node without data joins their cluster, or forms one with all of"
                     + " them. A name with several addresses, such as a headless service, means all of them; then cluster.begin.nodes"
                     + " must be set.");
     static final Key<Integer> BEGIN_NODES = Key.integer(
@@ -80,8 +80,9 @@ public record ClusterConfig(
             0,
             0,
             "nodes",
-            "Number of nodes at the cluster's first start; more than half of them must agree. 0 means the number of entries"
-                    + " in controller.quorum.bootstrap.servers. Use the same value on all nodes.");
+            "Number of nodes that begin a cluster; all of them must run and have no data. They are the first entries of"
+                    + " controller.quorum.bootstrap.servers or, if that is one name, the nodes with ids up to this number. 0 means"
+                    + " all entries. Use the same value on all nodes.");
     static final Key<Optional<String>> SECRET = Key.password(
             "cluster.secret",
             "any text, 16 characters or more",

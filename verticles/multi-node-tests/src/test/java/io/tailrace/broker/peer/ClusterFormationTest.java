@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -52,10 +53,12 @@ class ClusterFormationTest {
     }
 
     private InetAddress[] lookUp(String host) throws UnknownHostException {
+        if (host.equals(NAME) || host.equals(host(1))) {
+            lookups.incrementAndGet(); // one for each round
+        }
         if (!host.equals(NAME)) {
             return InetAddress.getAllByName(host);
         }
-        lookups.incrementAndGet(); // one for each round
         InetAddress[] all = new InetAddress[known.get()];
         for (int node = 1; node <= all.length; node++) {
             all[node - 1] = InetAddress.getByName(host(node));
@@ -109,7 +112,7 @@ class ClusterFormationTest {
         Future<Identity> second = node(2, told, 3).identify(Optional.empty(), false); // it knows of the first
         Future<Identity> third = node(3, told, 5).identify(Optional.empty(), false);
 
-        known.set(2);
+        known.set(3);
 
         assertThat(await(first).begins()).isTrue();
         formations
@@ -125,16 +128,15 @@ class ClusterFormationTest {
 
     @Test
     void aNodeWithoutStorageBeginsNoClusterNorHelpsTo() throws Exception {
-        known.set(3);
-        List<PeerAddress> told = List.of(new PeerAddress(NAME, port));
-        ClusterFormation stateless = node(1, told, 3);
+        List<PeerAddress> told = List.of(address(1), address(2), address(3));
+        ClusterFormation stateless = node(1, told, 0);
         stateless.onlyObserve();
         Future<Identity> joins = stateless.identify(Optional.empty(), false);
-        Future<Identity> second = node(2, told, 3).identify(Optional.empty(), false);
-        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> lookups.get() >= 8);
+        Future<Identity> second = node(2, told, 0).identify(Optional.empty(), false);
+        awaitRounds(8);
         assertThat(second.isComplete()).isFalse();
 
-        Future<Identity> third = node(3, told, 3).identify(Optional.empty(), false);
+        Future<Identity> third = node(3, told, 0).identify(Optional.empty(), false);
         assertThat(await(second).begins()).isTrue();
         List<Boolean> admitted = new CopyOnWriteArrayList<>();
         formations.get(1).takePart("the cluster", "directory", () -> view(2), (node, directory, at, observes) -> {
@@ -149,6 +151,64 @@ class ClusterFormationTest {
                 () -> view(-1),
                 (node, directory, at, observes) -> Future.failedFuture(""));
         Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> admitted.contains(true));
+    }
+
+    @Test
+    void newNodesWaitForTheLateNodesOfTheCluster() throws Exception {
+        known.set(5);
+        List<PeerAddress> told = List.of(new PeerAddress(NAME, port));
+        List<Future<Identity>> empty = new ArrayList<>();
+        for (int id : List.of(1, 2, 4, 5)) {
+            empty.add(node(id, told, 3).identify(Optional.empty(), false));
+        }
+        awaitRounds(20);
+        assertThat(empty).noneMatch(Future::isComplete);
+
+        await(node(3, told, 3).identify(Optional.of("the cluster"), true));
+
+        for (Future<Identity> identified : empty) {
+            assertThat(await(identified)).isEqualTo(new Identity(Optional.of("the cluster"), false));
+        }
+    }
+
+    @Test
+    void aNodeThatMeetsAnotherClusterReportsItUntilThatIsGone() throws Exception {
+        known.set(2);
+        List<PeerAddress> told = List.of(new PeerAddress(NAME, port));
+        ClusterFormation first = member(1, told, "ours", () -> 1);
+        AtomicInteger leader = new AtomicInteger(-1);
+        ClusterFormation second = member(2, told, "theirs", leader::get);
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> second.conflict()
+                .isPresent());
+        assertThat(second.conflict().orElseThrow()).contains("cluster theirs, but node 1 to cluster ours");
+        assertThat(first.conflict())
+                .as("a node without a controller serves nobody")
+                .isEmpty();
+
+        leader.set(2);
+
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> first.conflict()
+                .isPresent());
+        known.set(0);
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> first.conflict()
+                .isEmpty());
+    }
+
+    private ClusterFormation member(int id, List<PeerAddress> told, String clusterId, IntSupplier leader)
+            throws Exception {
+        ClusterFormation formation = node(id, told, 3);
+        // No directory id of the views matches, so the node greets the others without a pause.
+        formation.takePart(
+                clusterId,
+                "other",
+                () -> view(leader.getAsInt()),
+                (node, directory, at, observes) -> Future.succeededFuture());
+        return formation;
+    }
+
+    private void awaitRounds(int rounds) {
+        int end = lookups.get() + rounds;
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> lookups.get() >= end);
     }
 
     private void oneBeginsAndTwoJoin(List<PeerAddress> told, int nodes) throws Exception {

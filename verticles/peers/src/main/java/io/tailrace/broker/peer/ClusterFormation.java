@@ -2,6 +2,7 @@
 package io.tailrace.broker.peer;
 
 import io.tailrace.broker.peer.FormationVote.Response;
+import io.tailrace.broker.peer.FormationVote.Round;
 import io.tailrace.broker.peer.FormationVote.Verdict;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
@@ -11,7 +12,8 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;
-import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * new cluster ({@link FormationVote}). Then it asks the leader of the metadata log to admit it, until that succeeds.
  *
  * <p>It also stores the address that each node reports. A node that moved is found again as soon as either side greets the other.
+ * Nodes of another cluster are kept apart ({@link ForeignNodes}): their ids mean other nodes here.
  *
  * <p>Messages are small JSON objects: {@code HELLO {nodeId, address, bus, tls, clusterId, candidate}} is answered by {@code {nodeId, address, bus, tls, clusterId,
  * consent, leaderId}}; {@code JOIN {nodeId, directoryId, address, clusterId, observes}} by an empty object, or by a failure as a text.
@@ -68,11 +71,23 @@ public final class ClusterFormation {
      */
     public record Identity(Optional<String> clusterId, boolean begins) {}
 
+    /** A node's response to a greeting. */
+    private record Reply(Optional<NodeSeat> seat, String clusterId, boolean consents, int leaderId) {}
+
+    /**
+     * The responses to one round of greetings.
+     *
+     * @param listed the addresses that each configured one stands for
+     * @param complete whether every address responded
+     */
+    private record Replies(
+            Map<PeerAddress, List<PeerAddress>> listed, Map<PeerAddress, Reply> byAddress, boolean complete) {}
+
     private final Vertx vertx;
     private final PeerVerticle peers;
     private final NodeSeat self;
     private final PeerNames names;
-    private final int nodes;
+    private final ForeignNodes foreign;
     private final FormationVote vote;
     private final Map<Integer, PeerAddress> found = new ConcurrentHashMap<>();
     private volatile Consumer<NodeSeat> greeting = nobody -> {};
@@ -102,9 +117,9 @@ public final class ClusterFormation {
         this.vertx = vertx;
         this.peers = peers;
         this.self = self;
-        this.vote = new FormationVote(self.nodeId());
+        this.vote = new FormationVote(self.nodeId(), Founders.of(names.listed(), self.address(), nodes));
         this.names = names;
-        this.nodes = nodes > 0 ? nodes : names.count(self.address());
+        this.foreign = new ForeignNodes(self.nodeId());
         peers.serve(PeerVerticle.HELLO, this::greeted);
         peers.serve(PeerVerticle.JOIN, this::asked);
     }
@@ -117,6 +132,11 @@ public final class ClusterFormation {
     /** This node may disappear at any time: it neither begins a cluster nor votes in the metadata log. Before {@link #identify}. */
     public void onlyObserve() {
         observes = true;
+    }
+
+    /** Returns why this node is not ready, if another cluster serves at its configured addresses. From any thread. */
+    public Optional<String> conflict() {
+        return foreign.conflict();
     }
 
     /** Where a node said it is. */
@@ -142,12 +162,12 @@ public final class ClusterFormation {
 
     private void round(boolean candidate, Promise<Identity> identified) {
         long startNanos = System.nanoTime();
-        greetAll(candidate).onSuccess(responses -> {
+        greetAll(candidate).onSuccess(replies -> {
             long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
             long tookMs = nowMs - TimeUnit.NANOSECONDS.toMillis(startNanos);
             Verdict verdict;
             synchronized (vote) {
-                verdict = vote.verdict(nodes, responses, candidate, tookMs, nowMs);
+                verdict = vote.verdict(new Round(responses(replies), silent(replies), candidate, tookMs), nowMs);
             }
             if (observes && !(verdict instanceof Verdict.Join)) {
                 verdict = new Verdict.Wait("there is no cluster yet, and a node without storage begins none");
@@ -162,63 +182,89 @@ public final class ClusterFormation {
                     LOG.info("node={} begins a cluster", self.nodeId());
                     identified.complete(new Identity(Optional.empty(), true));
                 }
-                case Verdict.Candidate it -> again(true, identified);
+                case Verdict.Candidate it -> again(true, candidate ? ROUND_MS : 1, identified);
                 case Verdict.Wait it -> {
                     if (!it.why().equals(lastReason)) {
                         lastReason = it.why();
                         LOG.info("node={} waits: {}", self.nodeId(), it.why());
                     }
-                    again(false, identified);
+                    again(false, ROUND_MS, identified);
                 }
             }
         });
     }
 
-    private void again(boolean candidate, Promise<Identity> identified) {
+    private void again(boolean candidate, long delayMs, Promise<Identity> identified) {
         if (stopped) {
             identified.tryFail("the node was stopped before it found its cluster");
             return;
         }
-        vertx.timer(candidate ? 1 : ROUND_MS, TimeUnit.MILLISECONDS).onSuccess(any -> round(candidate, identified));
+        vertx.timer(delayMs, TimeUnit.MILLISECONDS).onSuccess(any -> round(candidate, identified));
     }
 
-    /** Never fails: a node that does not answer is left out of the list. */
-    private Future<List<Response>> greetAll(boolean candidate) {
+    /** Greets the configured addresses and the nodes that have greeted this one. Never fails. */
+    private Future<Replies> greetAll(boolean candidate) {
         JsonObject hello = self.toJson().put("clusterId", clusterId).put("candidate", candidate);
-        return names.others(self.address()).compose(others -> {
-            List<Future<Optional<Response>>> asked = new ArrayList<>();
-            for (PeerAddress other : others) {
-                asked.add(peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
-                        .map(this::readResponse)
-                        .otherwise(Optional.empty()));
-            }
-            return Future.join(asked).transform(any -> Future.succeededFuture(distinct(asked)));
+        return names.resolve().compose(listed -> {
+            Set<PeerAddress> others = new HashSet<>(found.values());
+            listed.values().forEach(others::addAll);
+            others.remove(self.address());
+            Map<PeerAddress, Reply> replies = new ConcurrentHashMap<>();
+            List<Future<?>> asked = others.stream()
+                    .<Future<?>>map(other -> peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
+                            .map(bytes -> replies.put(other, readReply(bytes))))
+                    .toList();
+            return Future.join(asked)
+                    .transform(all -> Future.succeededFuture(new Replies(listed, replies, all.succeeded())));
         });
     }
 
-    /** A node that answers at several of its addresses counts once. */
-    private static List<Response> distinct(List<Future<Optional<Response>>> answers) {
+    /** A node that responds at several addresses counts once, and this node not at all. */
+    private List<Response> responses(Replies replies) {
         Map<Integer, Response> byNode = new LinkedHashMap<>();
-        answers.stream()
-                .map(Future::result)
-                .flatMap(Optional::stream)
-                .forEach(response ->
-                        byNode.merge(response.nodeId(), response, (one, other) -> one.consents() ? one : other));
+        for (Reply reply : replies.byAddress().values()) {
+            reply.seat()
+                    .filter(seat ->
+                            seat.nodeId() != self.nodeId() || !reply.clusterId().isEmpty())
+                    .ifPresent(seat -> byNode.merge(
+                            seat.nodeId(),
+                            new Response(seat.nodeId(), reply.clusterId(), reply.consents()),
+                            (one, other) -> one.consents() || !one.clusterId().isEmpty() ? one : other));
+        }
         return List.copyOf(byNode.values());
     }
 
-    private Optional<Response> readResponse(Buffer bytes) {
-        JsonObject answer = json(bytes);
-        int nodeId = Objects.requireNonNullElse(answer.getInteger("nodeId"), -1);
-        if (nodeId < 0 || nodeId == self.nodeId()) {
-            return Optional.empty(); // this node, by another of its names
-        }
-        remember(answer);
-        return Optional.of(new Response(
-                nodeId, answer.getString("clusterId", ""), Boolean.TRUE.equals(answer.getBoolean("consent"))));
+    /** Returns the configured addresses behind which no node responded. */
+    private List<PeerAddress> silent(Replies replies) {
+        return replies.listed().entrySet().stream()
+                .filter(name -> !name.getKey().equals(self.address())
+                        && name.getValue().stream()
+                                .noneMatch(it -> it.equals(self.address())
+                                        || replies.byAddress().containsKey(it)))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private Reply readReply(Buffer bytes) {
+        JsonObject reply = json(bytes);
+        remember(reply);
+        return new Reply(
+                NodeSeat.of(reply),
+                reply.getString("clusterId", ""),
+                Boolean.TRUE.equals(reply.getBoolean("consent")),
+                Objects.requireNonNullElse(reply.getInteger("leaderId"), -1));
+    }
+
+    private boolean isForeign(String otherClusterId) {
+        String own = clusterId;
+        return !own.isEmpty() && !otherClusterId.isEmpty() && !own.equals(otherClusterId);
     }
 
     private void remember(JsonObject message) {
+        if (isForeign(message.getString("clusterId", ""))) {
+            spared = 0;
+            return;
+        }
         NodeSeat.of(message).filter(seat -> seat.nodeId() != self.nodeId()).ifPresent(seat -> {
             found.put(seat.nodeId(), seat.address());
             greeting.accept(seat);
@@ -346,32 +392,27 @@ public final class ClusterFormation {
     }
 
     private Future<Optional<PeerAddress>> greetAllForLeader() {
-        JsonObject hello = self.toJson().put("clusterId", clusterId);
-        return names.others(self.address()).compose(others -> {
-            others.addAll(found.values());
-            others.remove(self.address());
-            return leaderAmong(others, hello);
+        return greetAll(false).map(replies -> {
+            List<ForeignNodes.Node> met = foreignAmong(replies);
+            foreign.update(clusterId, met);
+            spared = replies.complete() && met.isEmpty() ? GREETINGS_SPARED - 1 : 0;
+            return replies.byAddress().values().stream()
+                    .filter(it -> it.leaderId() >= 0 && !isForeign(it.clusterId()))
+                    .flatMap(it -> addressOf(it.leaderId()).stream())
+                    .findFirst();
         });
     }
 
-    private Future<Optional<PeerAddress>> leaderAmong(Set<PeerAddress> all, JsonObject hello) {
-        List<Future<Integer>> asked = new ArrayList<>();
-        for (PeerAddress other : all) {
-            asked.add(peers.call(other, PeerVerticle.HELLO, hello.toBuffer(), HELLO_TIMEOUT_MS)
-                    .map(bytes -> {
-                        readResponse(bytes);
-                        return Objects.requireNonNullElse(json(bytes).getInteger("leaderId"), -1);
-                    }));
-        }
-        return Future.join(asked).transform(answered -> {
-            spared = answered.succeeded() ? GREETINGS_SPARED - 1 : 0;
-            return Future.succeededFuture(asked.stream()
-                    .filter(Future::succeeded)
-                    .map(Future::result)
-                    .filter(id -> id >= 0)
-                    .findFirst()
-                    .flatMap(this::addressOf));
-        });
+    /** Only configured addresses count: a stranger that names this node in its own list does not get its clients. */
+    private List<ForeignNodes.Node> foreignAmong(Replies replies) {
+        return replies.listed().values().stream()
+                .flatMap(Collection::stream)
+                .flatMap(address -> Optional.ofNullable(replies.byAddress().get(address)).stream())
+                .filter(it -> isForeign(it.clusterId()))
+                .flatMap(it -> it.seat().stream()
+                        .map(seat -> new ForeignNodes.Node(seat.nodeId(), it.clusterId(), it.leaderId() >= 0)))
+                .distinct()
+                .toList();
     }
 
     private Future<Void> join(PeerAddress leader, String directoryId) {

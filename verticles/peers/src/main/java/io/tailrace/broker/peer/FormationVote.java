@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.peer;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -9,13 +10,12 @@ import java.util.TreeSet;
 /**
  * Decides which node starts a new cluster. The Raft log cannot decide that, as it does not exist yet. Pure.
  *
- * <p>A node without data asks all configured addresses. If one belongs to a cluster, the node joins that. Otherwise more than
- * half of the addresses, including its own, must answer that they have no data. The one with the lowest node id then asks for
- * their consent, and starts the cluster when more than half consent. A node consents to one node at a time, for
- * {@link #CONSENT_MS}, which is long after the candidate has given up. So two nodes that see different halves of the network
- * cannot both start a cluster.
+ * <p>A node without data asks all configured addresses. If one belongs to a cluster, the node joins that. Otherwise all
+ * {@link Founders} must respond that they have no data. The one with the lowest node id then asks for their consent, and starts
+ * the cluster when all consent. So no second cluster begins while any founder has its disk, however late it is.
  *
- * <p>So a node that lost its disk never starts a second cluster while half of the others are there to report the first.
+ * <p>A node consents to one node at a time, for {@link #CONSENT_MS}, which is long after the candidate has given up. So two
+ * nodes that see different parts of the network cannot both start a cluster.
  */
 final class FormationVote {
 
@@ -32,6 +32,14 @@ final class FormationVote {
      * @param consents whether it consents to this node
      */
     record Response(int nodeId, String clusterId, boolean consents) {}
+
+    /**
+     * The result of one round of greetings.
+     *
+     * @param responses of the other nodes
+     * @param silent the configured addresses that did not respond
+     */
+    record Round(List<Response> responses, Collection<PeerAddress> silent, boolean askedForConsent, long tookMs) {}
 
     /** What to do. */
     sealed interface Verdict {
@@ -50,18 +58,23 @@ final class FormationVote {
     }
 
     private final int nodeId;
+    private final Founders founders;
     private int consentedTo = -1;
     private long consentedMs;
+    private boolean begun;
 
-    FormationVote(int nodeId) {
+    FormationVote(int nodeId, Founders founders) {
         this.nodeId = nodeId;
+        this.founders = founders;
     }
 
-    /** Whether this node, which has no data, consents that another one begins the cluster. */
+    /** Returns true if this node, which has no data, consents that the candidate begins the cluster. */
     boolean consent(int candidate, long nowMs) {
+        if (begun) {
+            return false; // a slow disk may take longer to store the cluster id than a consent binds
+        }
         if (candidate > nodeId) {
-            return false; // the candidate gives way when it reads this response, so the consent would only block this
-            // node
+            return false; // the candidate gives way when it reads this response
         }
         if (consentedTo != candidate && consentedTo >= 0 && nowMs - consentedMs < CONSENT_MS) {
             return false;
@@ -71,41 +84,50 @@ final class FormationVote {
         return true;
     }
 
-    /**
-     * Decides from the responses of one round.
-     *
-     * @param addresses how many nodes were asked, including this one
-     * @param answers the responses of the other nodes
-     * @param askedForConsent whether this round asked for consent
-     * @param roundMs how long the round took
-     */
-    Verdict verdict(int addresses, List<Response> answers, boolean askedForConsent, long roundMs, long nowMs) {
+    /** Decides from the responses of one round. */
+    Verdict verdict(Round round, long nowMs) {
         Set<String> clusters = new TreeSet<>();
-        answers.stream().map(Response::clusterId).filter(id -> !id.isEmpty()).forEach(clusters::add);
+        round.responses().stream()
+                .map(Response::clusterId)
+                .filter(id -> !id.isEmpty())
+                .forEach(clusters::add);
         if (clusters.size() > 1) {
-            return new Verdict.Wait("the addresses belong to different clusters: " + clusters);
+            return await("the addresses belong to different clusters: " + clusters);
         }
-        Optional<String> cluster = clusters.stream().findFirst();
-        if (cluster.isPresent()) {
-            return new Verdict.Join(cluster.get());
+        if (!clusters.isEmpty()) {
+            return new Verdict.Join(clusters.iterator().next());
         }
-        int majority = addresses / 2 + 1;
-        if (answers.size() + 1 < majority) {
-            return new Verdict.Wait("only " + (answers.size() + 1) + " of " + addresses + " nodes are there; "
-                    + majority + " are needed to begin a cluster");
+        if (!founders.includes(nodeId)) {
+            return await("no cluster responds, and only the node ids up to cluster.begin.nodes=" + founders.maxId()
+                    + " begin one. For other ids, list each node in controller.quorum.bootstrap.servers");
         }
-        if (answers.stream().anyMatch(it -> it.nodeId() < nodeId)) {
-            if (consentedTo == nodeId) {
-                consentedTo = -1; // only this node could use it, and will not: the other need not wait
-            }
-            return new Verdict.Wait("another node begins the cluster");
+        List<Response> others = round.responses().stream()
+                .filter(it -> founders.includes(it.nodeId()))
+                .toList();
+        TreeSet<Integer> present = new TreeSet<>(Set.of(nodeId));
+        others.forEach(it -> present.add(it.nodeId()));
+        Optional<String> missing = founders.missing(present, round.silent());
+        if (missing.isPresent()) {
+            return await(missing.get() + "; all are needed to begin a cluster, because a missing node may have one."
+                    + " To begin with fewer nodes, lower cluster.begin.nodes");
+        }
+        if (present.first() < nodeId) {
+            return await("node " + present.first() + " begins the cluster");
         }
         if (!consent(nodeId, nowMs)) {
-            return new Verdict.Wait("node " + consentedTo + " may be about to begin the cluster");
+            return await("node " + consentedTo + " may be about to begin the cluster");
         }
-        long consents = answers.stream().filter(Response::consents).count() + 1;
-        return askedForConsent && roundMs < USE_MS && consents >= majority
-                ? new Verdict.Begin()
-                : new Verdict.Candidate();
+        begun = round.askedForConsent()
+                && round.tookMs() < USE_MS
+                && others.stream().allMatch(Response::consents);
+        return begun ? new Verdict.Begin() : new Verdict.Candidate();
+    }
+
+    /** A node that waits withdraws the consent to itself, so that no other candidate waits for it to expire. */
+    private Verdict await(String why) {
+        if (consentedTo == nodeId) {
+            consentedTo = -1;
+        }
+        return new Verdict.Wait(why);
     }
 }

@@ -5,9 +5,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,38 +37,32 @@ final class PeerNames {
         this.lookup = lookup;
     }
 
-    /** How many are listed, {@code self} among them or not. */
-    int count(PeerAddress self) {
-        Set<PeerAddress> all = new LinkedHashSet<>(listed);
-        all.add(self);
-        return all.size();
+    List<PeerAddress> listed() {
+        return listed;
     }
 
-    /** All current addresses, without {@code self}. Never fails: an unknown name stays in the list and is unreachable. */
-    Future<Set<PeerAddress>> others(PeerAddress self) {
-        return vertx.executeBlocking(this::addresses, false)
-                .otherwise(failure -> new LinkedHashSet<>(listed))
-                .map(all -> {
-                    all.remove(self);
-                    return all;
-                });
+    /** Returns the current addresses of each listed one. Never fails: an unknown name stands for itself and is unreachable. */
+    Future<Map<PeerAddress, List<PeerAddress>>> resolve() {
+        return vertx.executeBlocking(() -> byListed(this::addresses), false).otherwise(failure -> byListed(List::of));
     }
 
-    private Set<PeerAddress> addresses() {
-        Set<PeerAddress> all = new LinkedHashSet<>();
-        for (PeerAddress address : listed) {
-            try {
-                InetAddress[] found = lookup.addresses(address.host());
-                if (found.length == 1) {
-                    all.add(address);
-                } else {
-                    Stream.of(found).forEach(it -> all.add(new PeerAddress(it.getHostAddress(), address.port())));
-                }
-            } catch (UnknownHostException unknown) {
-                LOG.debug("{} has no address", address.host(), unknown);
-                all.add(address);
-            }
-        }
+    private Map<PeerAddress, List<PeerAddress>> byListed(Function<PeerAddress, List<PeerAddress>> addresses) {
+        Map<PeerAddress, List<PeerAddress>> all = new LinkedHashMap<>();
+        listed.forEach(it -> all.put(it, addresses.apply(it)));
         return all;
+    }
+
+    private List<PeerAddress> addresses(PeerAddress name) {
+        try {
+            InetAddress[] found = lookup.addresses(name.host());
+            return found.length == 1
+                    ? List.of(name)
+                    : Stream.of(found)
+                            .map(it -> new PeerAddress(it.getHostAddress(), name.port()))
+                            .toList();
+        } catch (UnknownHostException unknown) {
+            LOG.debug("{} has no address", name.host(), unknown);
+            return List.of(name);
+        }
     }
 }

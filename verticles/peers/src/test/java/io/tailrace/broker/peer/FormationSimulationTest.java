@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.peer.FormationVote.Response;
+import io.tailrace.broker.peer.FormationVote.Round;
+import io.tailrace.broker.peer.FormationVote.Verdict;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Nodes start, crash and lose their disks at random, while greetings interleave and get lost. A cluster may begin only when no
+ * disk of an earlier one is left.
+ */
+class FormationSimulationTest {
+
+    private static final int SEEDS = 400;
+    private static final int STEPS = 3_000;
+    private static final List<PeerAddress> NAME = List.of(new PeerAddress("nodes", 9192));
+
+    /** How the nodes are configured. */
+    enum Discovery {
+        /** Each node is listed, and has any id. */
+        LIST,
+        /** One name, and {@code cluster.begin.nodes} counts all nodes, as the Helm chart has it. */
+        NAME,
+        /** One name, and nodes beyond {@code cluster.begin.nodes}. No setting tells the founders of their disks. */
+        NAME_WITH_FURTHER_NODES
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noClusterBeginsBesideAnother(Discovery discovery) {
+        int begunAgain = 0;
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Simulation simulation = new Simulation(discovery, seed);
+            simulation.runWithFaults();
+            simulation.runWithoutFaults();
+            begunAgain += simulation.clusters > 1 ? 1 : 0;
+        }
+        assertThat(begunAgain).as("runs that lost every disk and began again").isBetween(1, SEEDS - 1);
+    }
+
+    private static final class Node {
+        final int id;
+        final PeerAddress address;
+
+        /** The cluster id on the disk, and in the memory of the process; empty for none. */
+        String stored = "";
+
+        String known = "";
+
+        /** Null while no process runs. */
+        @Nullable
+        FormationVote vote;
+
+        boolean begins;
+        boolean candidate;
+        long roundStartMs;
+        final Deque<Node> toGreet = new ArrayDeque<>();
+        final List<Response> responses = new ArrayList<>();
+        final List<PeerAddress> silent = new ArrayList<>();
+
+        Node(int id) {
+            this.id = id;
+            this.address = new PeerAddress("node-" + id, 9192);
+        }
+    }
+
+    private static final class Simulation {
+        final Discovery discovery;
+        final int seed;
+        final Random random;
+        final List<Node> nodes;
+        final int founders;
+        long nowMs;
+        int clusters;
+
+        Simulation(Discovery discovery, int seed) {
+            this.discovery = discovery;
+            this.seed = seed;
+            this.random = new Random(seed * 7_919L);
+            this.founders = 1 + random.nextInt(5);
+            int size = discovery == Discovery.NAME_WITH_FURTHER_NODES ? founders + 1 + random.nextInt(4) : founders;
+            this.nodes = IntStream.rangeClosed(1, size)
+                    .mapToObj(it -> new Node(discovery == Discovery.LIST ? 100 * it + random.nextInt(100) : it))
+                    .toList();
+        }
+
+        void runWithFaults() {
+            for (int step = 0; step < STEPS; step++) {
+                nowMs += random.nextInt(100) == 0 ? random.nextInt(40_000) : random.nextInt(50);
+                Node node = nodes.get(random.nextInt(nodes.size()));
+                int event = random.nextInt(100);
+                if (event < 2) {
+                    node.vote = null;
+                    node.stored = event == 0 ? "" : node.stored;
+                } else if (node.vote != null) {
+                    step(node, node.vote, event < 10);
+                } else if (event < 10) {
+                    start(node);
+                }
+            }
+        }
+
+        /** All nodes run, and must end up in a cluster. */
+        void runWithoutFaults() {
+            nodes.stream().filter(it -> it.vote == null).forEach(this::start);
+            for (int step = 0; step < STEPS && nodes.stream().anyMatch(it -> it.stored.isEmpty()); step++) {
+                nowMs += 100;
+                for (Node node : nodes) {
+                    if (node.vote != null) {
+                        step(node, node.vote, false);
+                    }
+                }
+            }
+            if (discovery != Discovery.NAME_WITH_FURTHER_NODES) {
+                assertThat(nodes).as("seed %d", seed).allMatch(it -> it.stored.equals("cluster " + clusters));
+            }
+        }
+
+        void start(Node node) {
+            Founders configured = discovery == Discovery.LIST
+                    ? Founders.of(nodes.stream().map(it -> it.address).toList(), node.address, 0)
+                    : Founders.of(NAME, node.address, founders);
+            node.vote = new FormationVote(node.id, configured);
+            node.known = node.stored;
+            node.begins = false;
+            beginRound(node, false);
+        }
+
+        void beginRound(Node node, boolean candidate) {
+            List<Node> others = new ArrayList<>(nodes);
+            others.remove(node);
+            Collections.shuffle(others, random);
+            node.candidate = candidate;
+            node.roundStartMs = nowMs;
+            node.toGreet.clear();
+            node.toGreet.addAll(others);
+            node.responses.clear();
+            node.silent.clear();
+        }
+
+        void step(Node node, FormationVote vote, boolean messageLost) {
+            if (node.begins) {
+                begin(node);
+            } else if (!node.known.isEmpty()) {
+                node.stored = node.known;
+            } else if (!node.toGreet.isEmpty()) {
+                greet(node, node.toGreet.remove(), messageLost);
+            } else {
+                Round round = new Round(node.responses, node.silent, node.candidate, nowMs - node.roundStartMs);
+                switch (vote.verdict(round, nowMs)) {
+                    case Verdict.Join it -> node.known = it.clusterId();
+                    case Verdict.Begin it -> node.begins = true;
+                    case Verdict.Candidate it -> beginRound(node, true);
+                    case Verdict.Wait it -> beginRound(node, false);
+                }
+            }
+        }
+
+        void greet(Node from, Node to, boolean responseLost) {
+            FormationVote vote = to.vote;
+            boolean consents = vote != null && from.candidate && to.known.isEmpty() && vote.consent(from.id, nowMs);
+            if (vote == null || responseLost) {
+                from.silent.add(to.address);
+            } else {
+                from.responses.add(new Response(to.id, to.known, consents));
+            }
+        }
+
+        void begin(Node node) {
+            assertThat(nodes.subList(0, founders))
+                    .as("seed %d: node %d begins a cluster", seed, node.id)
+                    .allMatch(it -> it.stored.isEmpty());
+            node.begins = false;
+            node.known = "cluster " + ++clusters;
+            node.stored = node.known;
+        }
+    }
+}
