@@ -95,6 +95,11 @@ final class NodeMetadata {
         return plane.inTouch();
     }
 
+    /** Returns why this node is not ready, if another cluster serves at its configured addresses. From any thread. */
+    Optional<String> conflict() {
+        return seat.conflict();
+    }
+
     ControllerClient controller() {
         return plane.client();
     }

@@ -70,7 +70,14 @@ class ClusterToolsIT {
     }
 
     private static void startNode(int node) throws Exception {
-        cluster.start(node, "broker.rack", node % 2 == 0 ? "even" : "odd", "controlled.shutdown.wait.ms", "0");
+        cluster.start(
+                node,
+                "cluster.begin.nodes",
+                "3",
+                "broker.rack",
+                node % 2 == 0 ? "even" : "odd",
+                "controlled.shutdown.wait.ms",
+                "0");
     }
 
     private static void awaitNodes(int count) {
