@@ -288,7 +288,8 @@ public final class Broker {
                                         .tls(config.http().webSocketListener())
                                         .map(ServerTls::toOptions)),
                         kafka,
-                        new GatewayDeployment.Telling(traffic, scrape, storage.space(), metrics.gateway())));
+                        new GatewayDeployment.Telling(
+                                traffic, scrape, storage.space(), metadata::conflict, metrics.gateway())));
     }
 
     /** A node without a gateway of its own answers those of others too. */

@@ -21,6 +21,7 @@ import io.tailrace.gateway.admin.KafkaApis;
 import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
+import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.registry.SchemaRegistry;
@@ -37,6 +38,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +74,12 @@ final class GatewayDeployment {
     record Door(Access access, Optional<ServerSSLOptions> tls) {}
 
     /** The node's monitoring data. */
-    record Telling(Traffic traffic, Scrape scrape, DiskSpace space, GatewayMetrics gateway) {}
+    record Telling(
+            Traffic traffic,
+            Scrape scrape,
+            DiskSpace space,
+            Supplier<Optional<String>> conflict,
+            GatewayMetrics gateway) {}
 
     /** @return the port in use, if any is */
     Future<OptionalInt> start(Peers peers, MetadataView metadata, Door door, KafkaWebSockets kafka, Telling telling) {
@@ -104,7 +111,10 @@ final class GatewayDeployment {
                         new LagHistory(),
                         NodeHistory.of(metadata),
                         telling.scrape()::text,
-                        () -> vertx.executeBlocking(telling.space()::look, false),
+                        () -> telling.conflict()
+                                .get()
+                                .map(reason -> Future.<List<String>>failedFuture(new NotReadyException(reason)))
+                                .orElseGet(() -> vertx.executeBlocking(telling.space()::look, false)),
                         telling.gateway()));
         AtomicInteger bound = new AtomicInteger();
         DeploymentOptions options =

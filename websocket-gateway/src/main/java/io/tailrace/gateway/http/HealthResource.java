@@ -48,6 +48,10 @@ record HealthResource(Shared shared, Supplier<Future<List<String>>> troubles) {
                 .onSuccess(found ->
                         Answers.text(response, 200, found.isEmpty() ? "ok" : "ok, but " + String.join("; ", found)))
                 .onFailure(failure -> {
+                    if (failure instanceof NotReadyException) {
+                        Answers.text(response, 503, String.valueOf(failure.getMessage()));
+                        return;
+                    }
                     LOG.error("the state of the disks could not be read", failure);
                     Answers.text(response, 503, "the state of the disks could not be read; see the log of the server");
                 });
