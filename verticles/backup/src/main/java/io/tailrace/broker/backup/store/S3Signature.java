@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 /** AWS Signature Version 4 for requests to S3. */
 final class S3Signature {
 
-    /** In place of the body's hash. The content of objects is authenticated by its encryption. */
+    /** In place of the body's hash. The signed header Content-MD5 protects the body. */
     static final String UNSIGNED = "UNSIGNED-PAYLOAD";
 
     /** The hash of no body. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.store;
 
+import io.tailrace.broker.nodes.JvmProxy;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -21,8 +22,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,12 +35,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Objects in a bucket of an S3-compatible server, addressed by path. An object is one PUT, from a local file, so it needs little memory and
- * leaves no parts behind. Reads, listings and deletions are retried; a PUT is not, because no name is written twice.
+ * leaves no parts behind. Reads, listings and deletions are retried. A PUT is retried only if the server has rejected its checksum: after any
+ * other failure it may have taken effect, and no name is written twice.
  */
 final class S3Store implements ObjectStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
 
     private static final int ATTEMPTS = 4;
     private static final long FIRST_PAUSE_MS = 200;
@@ -68,6 +77,7 @@ final class S3Store implements ObjectStore {
 
     @Override
     public Upload create(String name) throws IOException {
+        MessageDigest md5 = md5();
         FileChannel file = FileChannel.open(
                 spool.resolve("backup-" + UUID.randomUUID() + ".tmp"),
                 StandardOpenOption.CREATE_NEW,
@@ -77,6 +87,7 @@ final class S3Store implements ObjectStore {
         return new Upload() {
             @Override
             public void write(byte[] bytes, int length) throws IOException {
+                md5.update(bytes, 0, length);
                 ByteBuffer rest = ByteBuffer.wrap(bytes, 0, length);
                 while (rest.hasRemaining()) {
                     file.write(rest);
@@ -85,8 +96,7 @@ final class S3Store implements ObjectStore {
 
             @Override
             public void finish() throws IOException {
-                Map<String, String> length = Map.of("content-length", Long.toString(file.size()));
-                require(exchange(request("PUT", name, Map.of(), length), file, MAX_XML_BYTES));
+                put(name, file, md5.digest());
             }
 
             @Override
@@ -98,6 +108,32 @@ final class S3Store implements ObjectStore {
                 }
             }
         };
+    }
+
+    /** Every S3 server checks Content-MD5, and buckets with Object Lock require it. */
+    private void put(String name, FileChannel file, byte[] md5) throws IOException {
+        Map<String, String> headers = Map.of(
+                "content-length", Long.toString(file.size()),
+                "content-md5", Base64.getEncoder().encodeToString(md5));
+        S3Signature.Unsigned request = request("PUT", name, Map.of(), headers);
+        S3Response response = exchange(request, file, MAX_XML_BYTES);
+        for (int attempt = 1; attempt < ATTEMPTS && isBadDigest(response); attempt++) {
+            LOG.warn("{}{} was damaged on its way to {}; sending it again", address, name, address.endpoint());
+            response = exchange(request, file, MAX_XML_BYTES);
+        }
+        require(response);
+    }
+
+    private static boolean isBadDigest(S3Response response) {
+        return response.status() == 400 && response.error().contains("BadDigest");
+    }
+
+    private static MessageDigest md5() {
+        try {
+            return MessageDigest.getInstance("MD5");
+        } catch (GeneralSecurityException missing) {
+            throw new IllegalStateException("this JDK has no MD5", missing);
+        }
     }
 
     @Override
@@ -191,9 +227,8 @@ final class S3Store implements ObjectStore {
     private S3Response exchange(S3Signature.Unsigned unsigned, @Nullable FileChannel body, int maxBytes)
             throws IOException {
         String query = unsigned.query().isEmpty() ? "" : "?" + unsigned.queryText();
-        RequestOptions options = new RequestOptions()
+        RequestOptions options = JvmProxy.requestTo(URI.create(address.endpoint() + unsigned.path() + query))
                 .setMethod(HttpMethod.valueOf(unsigned.method()))
-                .setAbsoluteURI(address.endpoint() + unsigned.path() + query)
                 .setConnectTimeout(timeoutMs);
         S3Signature.sign(unsigned, login.get(), address.region(), Instant.now()).forEach(options::putHeader);
         Future<HttpClientRequest> connecting = client.request(options);
@@ -233,10 +268,7 @@ final class S3Store implements ObjectStore {
 
     private S3Response askForLogin(HttpMethod method, URI uri, Map<String, String> headers, String body)
             throws IOException {
-        RequestOptions options = new RequestOptions()
-                .setMethod(method)
-                .setAbsoluteURI(uri.toString())
-                .setConnectTimeout(timeoutMs);
+        RequestOptions options = JvmProxy.requestTo(uri).setMethod(method).setConnectTimeout(timeoutMs);
         headers.forEach(options::putHeader);
         Future<HttpClientRequest> connecting = client.request(options);
         Future<S3Response> response =

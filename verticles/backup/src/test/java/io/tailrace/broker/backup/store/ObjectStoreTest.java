@@ -158,6 +158,17 @@ final class ObjectStoreTest {
     }
 
     @Test
+    void repeatsAnUploadThatWasDamagedOnItsWay() throws IOException {
+        SmallBucket bucket = new SmallBucket(vertx);
+        try (ObjectStore store = open(bucket.endpoint, "bucket", PATIENCE_MS)) {
+            bucket.toDamage.set(1);
+            write(store, "x", new byte[] {7});
+            assertThat(bucket.puts).hasValue(2);
+            assertThat(read(store, "x", 0, 1)).containsExactly(7);
+        }
+    }
+
+    @Test
     void givesUpOnASilentServerAndLeavesNothingBehind() throws IOException {
         SmallBucket bucket = new SmallBucket(vertx);
         bucket.hangs = true;

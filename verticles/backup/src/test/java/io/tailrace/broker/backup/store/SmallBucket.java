@@ -10,6 +10,9 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 import java.net.URI;
 import java.net.URLDecoder;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Base64;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -24,6 +27,7 @@ final class SmallBucket {
     final AtomicInteger puts = new AtomicInteger();
     final AtomicInteger toFail = new AtomicInteger();
     final AtomicInteger connections = new AtomicInteger();
+    final AtomicInteger toDamage = new AtomicInteger();
     final URI endpoint;
     volatile boolean hangs;
     volatile String login;
@@ -54,13 +58,34 @@ final class SmallBucket {
         } else if (path.length == 2) {
             list(request);
         } else if (request.method().equals(HttpMethod.PUT)) {
-            objects.put(path[2], body);
-            request.response().end();
+            put(request, path[2], body);
         } else if (request.method().equals(HttpMethod.DELETE)) {
             objects.remove(path[2]);
             request.response().setStatusCode(204).end();
         } else {
             read(request, objects.get(path[2]));
+        }
+    }
+
+    private void put(HttpServerRequest request, String name, Buffer body) {
+        if (toDamage.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            body.setByte(0, (byte) (body.getByte(0) ^ 1));
+        }
+        String checksum = request.getHeader("content-md5");
+        if (checksum != null && !checksum.equals(md5(body))) {
+            reject(request, 400, "BadDigest");
+        } else {
+            objects.put(name, body);
+            request.response().end();
+        }
+    }
+
+    private static String md5(Buffer body) {
+        try {
+            return Base64.getEncoder()
+                    .encodeToString(MessageDigest.getInstance("MD5").digest(body.getBytes()));
+        } catch (GeneralSecurityException missing) {
+            throw new AssertionError(missing);
         }
     }
 
