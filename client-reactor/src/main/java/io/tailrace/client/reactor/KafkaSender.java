@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.reactor;
 
+import io.tailrace.client.ClientOptions;
 import io.tailrace.client.TailraceClient;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -13,12 +15,14 @@ public interface KafkaSender<K, V> {
 
     /** As {@link KafkaReceiver#create(ReceiverOptions)}. */
     static <K, V> KafkaSender<K, V> create(SenderOptions<K, V> options) {
-        return create(SharedVertx.client(options.properties().options()), options);
+        ClientOptions settings = options.properties().options();
+        Supplier<TailraceClient> factory = () -> SharedVertx.client(settings);
+        return new RecordSender<>(new SenderClient<>(factory.get(), factory, options), options);
     }
 
     /** With the client of a program that has one. */
     static <K, V> KafkaSender<K, V> create(TailraceClient client, SenderOptions<K, V> options) {
-        return new RecordSender<>(client, options);
+        return new RecordSender<>(new SenderClient<>(client, null, options), options);
     }
 
     /** Takes as many records as brokers do. Results come when records are written, those of different partitions in any order. */
@@ -44,7 +48,11 @@ public interface KafkaSender<K, V> {
     <T> Mono<T> doOnProducer(Function<Producer<K, V>, ? extends T> function);
 
     /**
-     * Takes no more records, and waits for those that are on their way. Begins at once, whether the result is subscribed or not. Ends the client, that of the program too if it has given one.
+     * Waits for the records in flight, and closes the client, also one that the program has passed to {@code create}.
+     *
+     * <p>Both {@code sender.close();} and {@code sender.send(records).then(sender.close())} work. Closing starts at once, unless {@link #send}
+     * has returned a stream that has no subscriber yet. Then it starts with a subscription to the result, or when no stream is running
+     * after 30 seconds.
      *
      * @return completes when the connections are closed
      */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.reactor;
 
-import io.tailrace.client.TailraceClient;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -19,22 +18,22 @@ import reactor.core.scheduler.Schedulers;
 /** The sender on the reactive client. */
 final class RecordSender<K, V> implements KafkaSender<K, V> {
 
-    private final TailraceClient client;
+    private final SenderClient<K, V> client;
     private final SenderOptions<K, V> options;
     private final SenderTransactions<K, V> transactions;
 
-    RecordSender(TailraceClient client, SenderOptions<K, V> options) {
+    RecordSender(SenderClient<K, V> client, SenderOptions<K, V> options) {
         this.client = client;
         this.options = options;
-        this.transactions =
-                new SenderTransactions<>(options.properties().apply(client.producer(options.keys(), options.values())));
+        this.transactions = new SenderTransactions<>(client::producer);
         options.producerListener().producerAdded(options.clientId(), asProducer());
     }
 
     @Override
     public <T> Flux<SenderResult<T>> send(Publisher<? extends SenderRecord<K, V, T>> records) {
         Scheduler scheduler = options.scheduler();
-        return scheduler == null ? written(records) : written(records).publishOn(scheduler);
+        return client.track(
+                scheduler == null ? written(records) : written(records).publishOn(scheduler));
     }
 
     private <T> Flux<SenderResult<T>> written(Publisher<? extends SenderRecord<K, V, T>> records) {
@@ -55,7 +54,7 @@ final class RecordSender<K, V> implements KafkaSender<K, V> {
     @Override
     public <T> Flux<Flux<SenderResult<T>>> sendTransactionally(
             Publisher<? extends Publisher<? extends SenderRecord<K, V, T>>> batches) {
-        return Flux.from(batches)
+        return client.track(Flux.from(batches)
                 .concatMap(
                         batch -> Mono.usingWhen(
                                         transactions.begin().thenReturn(transactions),
@@ -64,7 +63,7 @@ final class RecordSender<K, V> implements KafkaSender<K, V> {
                                         (open, failure) -> open.abort(),
                                         TransactionManager::abort)
                                 .map(Flux::fromIterable),
-                        1);
+                        1));
     }
 
     @Override
@@ -90,7 +89,7 @@ final class RecordSender<K, V> implements KafkaSender<K, V> {
     @SuppressWarnings("unchecked") // as the interface has it
     private @Nullable Object answer(String method, List<?> arguments) {
         return switch (method) {
-            case "partitionsFor" -> KafkaView.partitions(client, (String) arguments.get(0));
+            case "partitionsFor" -> KafkaView.partitions(client.client(), (String) arguments.get(0));
             case "metrics" -> Map.of(); // Vert.x has them
             case "sendOffsetsToTransaction" ->
                 transactions
@@ -103,8 +102,7 @@ final class RecordSender<K, V> implements KafkaSender<K, V> {
 
     @Override
     public Mono<Void> close() {
-        Mono<Void> closed = Monos.<Void>of(client.close(options.closeTimeout())).cache();
-        closed.subscribe();
+        Mono<Void> closed = client.close();
         options.producerListener().producerRemoved(options.clientId(), asProducer());
         return closed;
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -27,12 +28,12 @@ final class SenderTransactions<K, V> implements TransactionManager {
     private record Open<K, V>(
             OpenTransaction<K, V> transaction, UniEmitter<? super Void> work, Sinks.Empty<Void> outcome) {}
 
-    private final Producer<K, V> producer;
+    private final Supplier<Producer<K, V>> producer;
 
     /** Until the program ends it, though it may have taken too long and be aborted by then. */
     private final AtomicReference<@Nullable Open<K, V>> open = new AtomicReference<>();
 
-    SenderTransactions(Producer<K, V> producer) {
+    SenderTransactions(Supplier<Producer<K, V>> producer) {
         this.producer = producer;
     }
 
@@ -41,16 +42,16 @@ final class SenderTransactions<K, V> implements TransactionManager {
         return Mono.create(begun -> {
             AtomicBoolean hasBegun = new AtomicBoolean();
             Sinks.Empty<Void> outcome = Sinks.empty();
-            var running = producer.<Void>inTransaction(
-                            transaction -> Uni.createFrom().emitter(work -> {
-                                if (open.compareAndSet(null, new Open<>(transaction, work, outcome))) {
-                                    hasBegun.set(true);
-                                    begun.success();
-                                } else {
-                                    work.fail(new IllegalStateException(
-                                            "the transaction before took too long, and is still to be ended"));
-                                }
-                            }))
+            var running = producer.get()
+                    .<Void>inTransaction(transaction -> Uni.createFrom().emitter(work -> {
+                        if (open.compareAndSet(null, new Open<>(transaction, work, outcome))) {
+                            hasBegun.set(true);
+                            begun.success();
+                        } else {
+                            work.fail(new IllegalStateException(
+                                    "the transaction before took too long, and is still to be ended"));
+                        }
+                    }))
                     .subscribe()
                     .with(committed -> outcome.tryEmitEmpty(), failure -> {
                         if (hasBegun.get()) {
@@ -92,7 +93,9 @@ final class SenderTransactions<K, V> implements TransactionManager {
         return Mono.defer(() -> {
             Open<K, V> mine = open.get();
             return Monos.of(
-                    mine == null ? producer.send(record) : mine.transaction().send(record));
+                    mine == null
+                            ? producer.get().send(record)
+                            : mine.transaction().send(record));
         });
     }
 
