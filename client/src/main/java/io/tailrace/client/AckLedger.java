@@ -72,14 +72,29 @@ final class AckLedger {
         next = offset + 1;
     }
 
+    /** Notes that the partition has no further records to deliver before this offset. */
+    synchronized void skipTo(long offset) {
+        next = Math.max(next, offset);
+    }
+
+    /** Returns true once the partition is on its way to another member. */
+    synchronized boolean isRevoked() {
+        return !handsOut;
+    }
+
     /**
      * The user gets the next record.
      *
      * @return false if it is not to be handed out any more: the partition goes to another member, which begins with it
      */
-    synchronized boolean begin() {
+    boolean begin() {
+        return begin(1);
+    }
+
+    /** Like {@link #begin()}, for all of the next records or none. */
+    synchronized boolean begin(int records) {
         if (handsOut) {
-            inWork++;
+            inWork += records;
         }
         return handsOut;
     }

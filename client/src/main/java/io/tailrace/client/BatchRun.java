@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.OnFailure.History;
 import io.tailrace.client.OnFailure.Retry;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
@@ -13,92 +13,147 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.jspecify.annotations.Nullable;
 
-/** Works on records in batches, one after the other. Reads the next records only when fewer than a batch wait. On the user's context only. */
+/**
+ * Processes records in batches. Batches that run at the same time share no lane, so each key or partition stays in order. It runs only on
+ * the user's context.
+ */
 final class BatchRun<K, V> {
 
-    private record Item(RawRecord record, AckLedger ledger) {}
+    private record Item(RawRecord record, AckLedger ledger, Object lane) {}
 
     private final Plan<K, V> plan;
+    private final GroupMember member;
     private final RecordWork<K, V> records;
     private final Context user;
-    private final int most;
-    private final Duration wait;
+    private final int maxRecords;
+    private final Duration linger;
     private final Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work;
     private final Deque<Item> waiting = new ArrayDeque<>();
+    private final Set<Object> busyLanes = new HashSet<>();
+    private final Map<TopicPartition, Integer> waitingCounts = new HashMap<>();
+    private final Set<TopicPartition> held = new HashSet<>();
     private final Promise<Void> end = Promise.promise();
-    private final PortionReader<Item> portions;
+    private final PortionReader portions;
     private long timer = -1;
+    private int inFlight;
 
-    /** Whether the first record has waited long enough for others. */
+    /** True if the first record has waited long enough for others. */
     private boolean isDue;
-
-    private boolean isWorking;
 
     BatchRun(
             Plan<K, V> plan,
             GroupMember member,
             RecordWork<K, V> records,
-            int most,
-            Duration wait,
+            int maxRecords,
+            Duration linger,
             Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work) {
         this.plan = plan;
+        this.member = member;
         this.records = records;
         this.user = records.user();
-        this.most = most;
-        this.wait = wait;
+        this.maxRecords = maxRecords;
+        this.linger = linger;
         this.work = work;
-        this.portions = new PortionReader<>(member, records, Item::new, waiting, end, this::goOn);
+        this.portions = new PortionReader(member, records, this::add, end, this::advance);
     }
 
     Future<Void> run() {
-        user.runOnContext(go -> goOn());
+        user.runOnContext(go -> advance());
         return end.future();
     }
 
-    private void goOn() {
+    private void add(List<RawRecord> arrived, AckLedger ledger) {
+        for (RawRecord record : arrived) {
+            waiting.add(new Item(record, ledger, plan.lane().apply(record)));
+            count(record.topicPartition(), 1);
+        }
+    }
+
+    /** Pauses a partition with many waiting records, so that reading can continue for the others. */
+    private void count(TopicPartition partition, int change) {
+        boolean isFull = waitingCounts.merge(partition, change, Integer::sum) > (long) maxRecords * plan.maxBatches();
+        if (isFull && held.add(partition)) {
+            records.bridge().own().runOnContext(there -> member.hold(partition, this));
+        } else if (!isFull && held.remove(partition)) {
+            records.bridge().own().runOnContext(there -> member.release(partition, this));
+        }
+    }
+
+    private void advance() {
         if (end.future().isComplete()) {
             return;
         }
-        if (!isWorking && !waiting.isEmpty()) {
-            if (waiting.size() >= most || isDue) {
-                begin();
-            } else if (timer < 0) {
-                timer = user.owner()
-                        .setTimer(
-                                Math.max(1, wait.toMillis()),
-                                due -> user.runOnContext(back -> {
-                                    timer = -1;
-                                    isDue = true;
-                                    goOn();
-                                }));
+        while (inFlight < plan.maxBatches()) {
+            long available =
+                    waiting.stream().filter(this::isFree).limit(maxRecords).count();
+            if (available < maxRecords && !(isDue && available > 0)) {
+                isDue = false;
+                if (available > 0 && timer < 0) {
+                    startTimer();
+                }
+                break;
             }
+            start(takeBatch());
         }
-        if (waiting.size() < most) {
+        if (waiting.size() < maxRecords || inFlight < plan.maxBatches()) {
             portions.read();
         }
     }
 
-    private void begin() {
+    private boolean isFree(Item item) {
+        return !busyLanes.contains(item.lane());
+    }
+
+    private void startTimer() {
+        timer = user.owner()
+                .setTimer(
+                        Math.max(1, linger.toMillis()),
+                        due -> user.runOnContext(back -> {
+                            timer = -1;
+                            isDue = true;
+                            advance();
+                        }));
+    }
+
+    private List<Item> takeBatch() {
+        List<Item> batch = new ArrayList<>();
+        for (Iterator<Item> all = waiting.iterator(); all.hasNext() && batch.size() < maxRecords; ) {
+            Item item = all.next();
+            if (isFree(item)) {
+                all.remove();
+                count(item.record().topicPartition(), -1);
+                if (item.ledger().begin()) {
+                    batch.add(item); // otherwise the partition's next owner starts with this record
+                }
+            }
+        }
+        return batch;
+    }
+
+    private void start(List<Item> batch) {
         user.owner().cancelTimer(timer);
         timer = -1;
         isDue = false;
-        isWorking = true;
-        List<Item> batch = new ArrayList<>();
-        while (batch.size() < most && !waiting.isEmpty()) {
-            Item item = waiting.remove();
-            if (item.ledger().begin()) {
-                batch.add(item); // else another member has the partition, and begins with this record
-            }
-        }
-        records.run(attempt(batch, 1), failure -> {
-            isWorking = false;
+        inFlight++;
+        batch.forEach(item -> busyLanes.add(item.lane()));
+        attempt(batch, new History(), failure -> {
+            inFlight--;
+            batch.forEach(item -> busyLanes.remove(item.lane()));
             if (failure == null) {
-                goOn();
+                advance();
             } else {
                 batch.forEach(item -> item.ledger().giveUp());
                 end.tryFail(failure);
@@ -106,8 +161,9 @@ final class BatchRun<K, V> {
         });
     }
 
-    /** Completes when each record is acknowledged, and fails if the processing is to end. */
-    private Uni<Void> attempt(List<Item> batch, int attempts) {
+    /** @param onEnd receives null when the batch is done, or the failure that ends the processing; always in a later task */
+    private void attempt(List<Item> all, History history, Consumer<@Nullable Throwable> onEnd) {
+        List<Item> batch = all.stream().filter(item -> !item.ledger().isLost()).toList();
         List<ConsumerRecord<K, V>> readable = new ArrayList<>(batch.size());
         for (Item item : batch) {
             try {
@@ -118,44 +174,68 @@ final class BatchRun<K, V> {
             } catch (RecordDeserializationException unreadable) {
                 List<Item> others =
                         batch.stream().filter(other -> !other.equals(item)).toList();
-                return giveUp(item, plan.onFailure().after(1, false), unreadable)
-                        .chain(() -> attempt(others, attempts));
+                giveUp(
+                        item,
+                        history.add(plan.onFailure(), unreadable),
+                        unreadable,
+                        andThen(onEnd, () -> attempt(others, history, onEnd)));
+                return;
             }
         }
-        Uni<Void> done = readable.isEmpty()
+        Uni<?> call = readable.isEmpty()
                 ? Uni.createFrom().voidItem()
                 : Uni.createFrom().deferred(() -> work.apply(readable).replaceWithVoid());
-        return done.emitOn(task -> user.runOnContext(back -> task.run()))
-                .invoke(() -> batch.forEach(BatchRun::acknowledge))
-                .onFailure()
-                .recoverWithUni(failure -> failed(batch, attempts, failure));
+        records.run(
+                records.within(plan.timeout(), call),
+                failure -> user.runOnContext(later -> {
+                    if (failure == null) {
+                        batch.forEach(BatchRun::acknowledge);
+                        onEnd.accept(null);
+                    } else {
+                        failed(batch, history, failure, onEnd);
+                    }
+                }));
     }
 
-    private Uni<Void> failed(List<Item> batch, int attempts, Throwable failure) {
+    private void failed(List<Item> batch, History history, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
         if (end.future().isComplete()) {
-            return Uni.createFrom().failure(failure);
+            onEnd.accept(failure);
+            return;
         }
-        Step step = plan.onFailure().after(attempts, true);
+        Step step = history.add(plan.onFailure(), failure);
         if (step instanceof Retry retry) {
-            return Uni.createFrom()
-                    .<Void>emitter(pause -> records.after(retry, () -> pause.complete(null)))
-                    .chain(() -> attempt(batch, attempts + 1));
+            records.failures().report(step, batch.get(0).record(), failure);
+            records.after(retry.pause(), () -> attempt(batch, history, onEnd));
+        } else if (step instanceof OnFailure.Stop || batch.size() == 1) {
+            giveUp(batch.get(0), step, failure, onEnd);
+        } else {
+            attemptEach(batch.iterator(), history, onEnd);
         }
-        if (step instanceof OnFailure.Stop || batch.size() == 1) {
-            return giveUp(batch.get(0), step, failure);
-        }
-        return Multi.createFrom()
-                .iterable(batch)
-                .onItem()
-                .transformToUniAndConcatenate(item -> attempt(List.of(item), attempts))
-                .onItem()
-                .ignoreAsUni();
     }
 
-    private Uni<Void> giveUp(Item item, Step step, Throwable failure) {
-        return RecordWork.giveUp(step, item.record(), failure, records::writeDeadLetter)
-                .invoke(() -> acknowledge(item))
-                .replaceWithVoid();
+    /** Tries each record alone, to find those that have failed the batch. */
+    private void attemptEach(Iterator<Item> items, History history, Consumer<@Nullable Throwable> onEnd) {
+        if (items.hasNext()) {
+            attempt(List.of(items.next()), history.copy(), andThen(onEnd, () -> attemptEach(items, history, onEnd)));
+        } else {
+            onEnd.accept(null);
+        }
+    }
+
+    private static Consumer<@Nullable Throwable> andThen(Consumer<@Nullable Throwable> onFailure, Runnable next) {
+        return failure -> {
+            if (failure == null) {
+                next.run();
+            } else {
+                onFailure.accept(failure);
+            }
+        };
+    }
+
+    private void giveUp(Item item, Step step, Throwable failure, Consumer<@Nullable Throwable> onEnd) {
+        records.run(
+                records.giveUp(step, item.record(), failure).invoke(() -> acknowledge(item)),
+                cause -> user.runOnContext(later -> onEnd.accept(cause)));
     }
 
     private static void acknowledge(Item item) {

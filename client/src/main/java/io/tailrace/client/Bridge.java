@@ -5,6 +5,8 @@ import io.smallrye.mutiny.Uni;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
@@ -16,6 +18,7 @@ final class Bridge {
     private final Context own;
     private final Context forOthers;
     private final Traces traces;
+    private final List<FailureLog.Listener> failureListeners = new CopyOnWriteArrayList<>();
 
     Bridge(VertxInside vertx) {
         this.own = vertx.newLastingContext();
@@ -26,6 +29,10 @@ final class Bridge {
     /** Where connections and all that belongs to them live. */
     Context own() {
         return own;
+    }
+
+    List<FailureLog.Listener> failureListeners() {
+        return failureListeners;
     }
 
     Traces traces() {

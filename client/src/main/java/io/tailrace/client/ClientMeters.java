@@ -14,13 +14,14 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Shows in Micrometer how far the streams of a client are behind, for each partition. Frameworks such as Quarkus and Spring Boot bind it themselves if it is a bean.
+ * Reports to Micrometer the lag of a client for each partition, and counts its retries, dead letters and skipped records.
+ * Frameworks such as Quarkus and Spring Boot bind it themselves if it is a bean.
  *
  * <pre>{@code
  * new ClientMeters(client).bindTo(registry);
  * }</pre>
  *
- * <p>The values are those of {@link TailraceClient#health}, renewed every 15 seconds until the client closes. Needs {@code io.micrometer:micrometer-core}.
+ * <p>The gauges have the values of {@link TailraceClient#health}, renewed every 15 seconds until the client closes. Needs {@code io.micrometer:micrometer-core}.
  */
 public final class ClientMeters implements MeterBinder {
 
@@ -42,12 +43,22 @@ public final class ClientMeters implements MeterBinder {
                 .description("Age of the oldest record that was delivered and is not acknowledged")
                 .baseUnit("seconds")
                 .register(registry);
+        client.watchFailures((step, group, topic) -> registry.counter(
+                        counterName(step), "client", client.id(), "group", group, "topic", topic)
+                .increment());
         client.watchHealth(PERIOD, health -> {
             List<Reading> known =
                     health.reading().stream().filter(each -> each.lag() >= 0).toList();
             lag.register(rows(known, Reading::lag), true);
             oldestOpen.register(rows(health.reading(), each -> each.oldestOpen().toMillis() / 1e3), true);
         });
+    }
+
+    private static String counterName(OnFailure.Step step) {
+        if (step instanceof OnFailure.Retry) {
+            return "tailrace.client.retries";
+        }
+        return step instanceof OnFailure.DeadLetter ? "tailrace.client.dead.letters" : "tailrace.client.skipped";
     }
 
     /** If several streams read one partition without a group, shows the highest value. */

@@ -300,8 +300,12 @@ public final class Consumer<K, V> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
             GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, plan.membership());
-            RecordWork<K, V> each =
-                    new RecordWork<>(bridge, caller, records, new Writer(vertx, brokers, options, lifecycle));
+            RecordWork<K, V> each = new RecordWork<>(
+                    bridge,
+                    caller,
+                    records,
+                    new Writer(vertx, brokers, options, lifecycle),
+                    new FailureLog(plan.membership().group(), bridge.failureListeners()));
             return bridge.uni(caller, () -> lifecycle.open(member, caller).compose(open -> {
                         begin(member, plan.membership());
                         return way.run(plan, member, each);

@@ -137,15 +137,16 @@ final class GroupCommits {
                 .<OffsetFetchResponseData>ask(
                         new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(seat != null),
                         OFFSET_FETCH_VERSION)
-                .map(answer -> committed(answer.groups().get(0), held))
+                .map(answer -> committed(answer.groups().get(0), asked.memberEpoch(), held))
                 .recover(failure -> failure instanceof UnsupportedVersionException
                         ? committedOfOne(connection, byTopic, seat != null, held)
                         : Future.failedFuture(failure)));
     }
 
     private Map<TopicPartition, Long> committed(
-            OffsetFetchResponseGroup found, BiConsumer<TopicPartition, Throwable> held) {
-        check(found.errorCode());
+            OffsetFetchResponseGroup found, int memberEpoch, BiConsumer<TopicPartition, Throwable> held) {
+        check(GroupProtocol.memberError(Errors.forCode(found.errorCode()), memberEpoch)
+                .code());
         Map<TopicPartition, Long> committed = new HashMap<>();
         for (OffsetFetchResponseTopics topic : found.topics()) {
             for (OffsetFetchResponsePartitions partition : topic.partitions()) {
@@ -313,7 +314,7 @@ final class GroupCommits {
                     + " has members, and stores offsets of theirs only: use another group for partitions that the"
                     + " program chooses");
         }
-        check(code);
+        check(GroupProtocol.memberError(Errors.forCode(code), seat.epoch()).code());
     }
 
     private void check(short code) throws KafkaException {

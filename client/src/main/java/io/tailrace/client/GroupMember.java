@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
-import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
@@ -64,6 +62,9 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private final RegularCommits regularCommits;
     private final Map<TopicPartition, Owned> owned = new HashMap<>();
 
+    /** The partitions that this member owned when the group removed it. After a long outage their offsets may have expired. */
+    private final Map<TopicPartition, Owned> lostPartitions = new HashMap<>();
+
     /** The holders that have paused each partition. */
     private final Map<TopicPartition, Set<Object>> holders = new HashMap<>();
 
@@ -99,7 +100,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         this.commits = new GroupCommits(brokers, membership.group(), membership.start(), topics::isAdded);
         this.protocol = protocol();
         this.regularCommits = new RegularCommits(
-                vertx, membership.group(), () -> ledgers(owned), ledgers -> commits.commit(ledgers, protocol.seat()));
+                vertx, membership.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.seat()));
     }
 
     private GroupProtocol protocol() {
@@ -273,6 +274,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             log.warn("group {} has given this member's partitions to others: {}", membership.group(), why);
         }
         target = new HashMap<>();
+        lostPartitions.putAll(owned);
         reader.remove(List.copyOf(owned.keySet()));
         drop(owned.keySet());
     }
@@ -370,10 +372,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 Map<TopicPartition, Owned> taken = new HashMap<>();
                 found.positions()
                         .forEach((partition, position) -> taken.put(
-                                partition,
-                                new Owned(
-                                        coming.getOrDefault(partition, Uuid.ZERO_UUID),
-                                        new AckLedger(position.offset(), position.isCommitted()))));
+                                partition, own(partition, coming.getOrDefault(partition, Uuid.ZERO_UUID), position)));
                 begin(taken);
             }
             if (!found.positions().isEmpty()) {
@@ -381,6 +380,15 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             }
             return found.late().values().stream().findAny().orElse(null);
         });
+    }
+
+    /** Without a committed offset, continues where this member was. Only a topic id shows that the log is still the same. */
+    private Owned own(TopicPartition partition, Uuid topic, GroupCommits.Position start) {
+        Owned before = lostPartitions.remove(partition);
+        if (!start.isCommitted() && before != null && before.topic().equals(topic) && !topic.equals(Uuid.ZERO_UUID)) {
+            return new Owned(topic, new AckLedger(before.ledger().position(), false));
+        }
+        return new Owned(topic, new AckLedger(start.offset(), start.isCommitted()));
     }
 
     /** With all of them at once, so that one request asks for them. */
@@ -466,33 +474,8 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     /** From any thread. Completes when the group knows that all before the end is acknowledged, as it is. */
     Uni<Void> commit(TopicPartition partition, AckLedger ledger, long end) {
-        return bridge.uni(() -> brokers.patiently(() -> commitNow(partition, ledger, end))
-                .recover(failure -> late(failure, partition, ledger, end)));
-    }
-
-    /** The client may have closed since the stream ended: the outcome is the same as before that. */
-    private static Future<Void> late(Throwable failure, TopicPartition partition, AckLedger ledger, long end) {
-        if (!ledger.isLost() || failure instanceof CommitFailedException) {
-            return Future.failedFuture(failure);
-        }
-        return ledger.isCommitted(end) ? Future.succeededFuture() : Future.failedFuture(comesAgain(partition, end));
-    }
-
-    private Future<Void> commitNow(TopicPartition partition, AckLedger ledger, long end) {
-        return regularCommits.commitNow().compose(done -> {
-            if (ledger.isCommitted(end)) {
-                return Future.succeededFuture();
-            }
-            return Future.failedFuture(
-                    ledger.isLost()
-                            ? comesAgain(partition, end)
-                            : new RetriableCommitFailedException("a transaction commits for " + partition));
-        });
-    }
-
-    private static CommitFailedException comesAgain(TopicPartition partition, long end) {
-        return new CommitFailedException(partition + " went to another member, or the stream ended, before offset "
-                + (end - 1) + " was committed: it comes again");
+        return bridge.uni(() -> brokers.patiently(() -> regularCommits.commitNow(partition, ledger, end))
+                .recover(failure -> RegularCommits.late(failure, partition, ledger, end)));
     }
 
     /** What is acknowledged from now on comes too late. */
@@ -516,6 +499,12 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                     .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
             return done.future();
         });
+    }
+
+    /** Moves the ledgers past transaction markers and aborted records, so that a group without work has no lag. */
+    private Map<TopicPartition, AckLedger> advancedLedgers() {
+        owned.forEach((partition, mine) -> mine.ledger().skipTo(reader.position(partition)));
+        return ledgers(owned);
     }
 
     private static Map<TopicPartition, AckLedger> ledgers(Map<TopicPartition, Owned> partitions) {

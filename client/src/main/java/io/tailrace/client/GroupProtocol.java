@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** How a member and the coordinator of its group talk. On the client's context only. */
@@ -56,4 +57,12 @@ interface GroupProtocol {
 
     /** The last word. A static member only goes away for a while, and gets its partitions when it is back in time. */
     Future<Void> leave();
+
+    /**
+     * A group that has expired during an outage has lost this member too, which joins again. For a member that is joining, the same error
+     * means that the group is of another type.
+     */
+    static Errors memberError(Errors error, int memberEpoch) {
+        return error == Errors.GROUP_ID_NOT_FOUND && memberEpoch > 0 ? Errors.UNKNOWN_MEMBER_ID : error;
+    }
 }

@@ -134,7 +134,7 @@ final class HeartbeatProtocol implements GroupProtocol {
     }
 
     private void take(ConsumerGroupHeartbeatResponseData answer) {
-        Errors error = Errors.forCode(answer.errorCode());
+        Errors error = GroupProtocol.memberError(Errors.forCode(answer.errorCode()), epoch);
         switch (error) {
             case NONE -> {
                 member.joined();

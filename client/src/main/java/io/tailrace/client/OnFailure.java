@@ -2,23 +2,36 @@
 package io.tailrace.client;
 
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.RecordDeserializationException;
 
 /**
- * What {@link Processing} does when the work on a record fails. Start with a factory method and add steps with {@link #then}.
- * After the last step the whole processing fails, and the record is delivered again when it restarts.
+ * A rule for records whose work fails in a {@link Processing}. Immutable. Start with a factory method, add steps with {@link #then}, and add
+ * rules for certain exceptions with {@link #when}. After the last step the processing fails, and the record is delivered again when it
+ * restarts.
  *
  * <pre>{@code
  * retry(3, Duration.ofMillis(100)).then(deadLetter("orders-dead"))
+ *         .when(ConnectException.class, retryForever(Duration.ofMillis(100), Duration.ofSeconds(30)))
+ *         .when(IllegalArgumentException.class, deadLetter("orders-dead"))
  * }</pre>
  */
 public final class OnFailure {
 
     sealed interface Step {}
 
-    /** The first pause, which doubles with each attempt. */
-    record Retry(int times, Duration pause) implements Step {}
+    /** The pause doubles with each attempt, up to the maximum. */
+    record Retry(long times, Duration pause, Duration maxPause) implements Step {
+
+        Retry(long times, Duration pause) {
+            this(times, pause, pause.multipliedBy(1L << MAX_DOUBLINGS));
+        }
+    }
 
     record DeadLetter(String topic) implements Step {}
 
@@ -26,59 +39,139 @@ public final class OnFailure {
 
     record Stop() implements Step {}
 
-    /** Where a program has chosen no rule. */
-    static final OnFailure UNSAID = stop();
+    private record Case(Predicate<? super Throwable> matches, OnFailure rule) {}
+
+    /** The failures of one record or batch. Each rule counts its own, so an outage uses up no retries of another rule. */
+    static final class History {
+
+        private final Map<OnFailure, Integer> counts = new IdentityHashMap<>(2);
+
+        /** Counts the failure, and returns the step that follows it. */
+        Step add(OnFailure rules, Throwable failure) {
+            OnFailure rule = rules.ruleFor(failure);
+            return failure instanceof RecordDeserializationException
+                    ? rule.after(1, false)
+                    : rule.after(counts.merge(rule, 1, Integer::sum), true);
+        }
+
+        History copy() {
+            History copy = new History();
+            copy.counts.putAll(counts);
+            return copy;
+        }
+    }
+
+    private static final int MAX_DOUBLINGS = 20;
+    private static final int MAX_CAUSES = 32;
+
+    /** The rule of a program that has chosen none. */
+    static final OnFailure DEFAULT = stop();
 
     private final List<Step> steps;
+    private final List<Case> cases;
 
-    private OnFailure(List<Step> steps) {
-        this.steps = List.copyOf(steps);
+    private OnFailure(List<Step> steps, List<Case> cases) {
+        this.steps = steps;
+        this.cases = cases;
     }
 
-    /** The work is done again, up to that many times; after the pause, then after twice the pause, and so on. Later records of the same key wait, others do not. */
+    private static OnFailure of(Step step) {
+        return new OnFailure(List.of(step), List.of());
+    }
+
+    /** Repeats the work up to that many times. The pause doubles after each attempt. Later records of the same key wait, others do not. */
     public static OnFailure retry(int times, Duration pause) {
-        return new OnFailure(List.of(new Retry(times, pause)));
+        return of(new Retry(times, pause));
     }
 
-    /** The record is written to this topic as it came, with headers that say from where and why, and counts as done. */
+    /** Like {@link #retry(int, Duration)}, with a limit for the pause. */
+    public static OnFailure retry(int times, Duration pause, Duration maxPause) {
+        return cappedRetry(times, pause, maxPause);
+    }
+
+    /** Repeats the work until it succeeds, as is right while a database is down. The pause doubles up to the maximum. */
+    public static OnFailure retryForever(Duration pause, Duration maxPause) {
+        return cappedRetry(Long.MAX_VALUE, pause, maxPause);
+    }
+
+    private static OnFailure cappedRetry(long times, Duration pause, Duration maxPause) {
+        if (times < 0 || pause.isNegative() || maxPause.compareTo(pause) < 0) {
+            throw new IllegalArgumentException(
+                    "a retry needs a count and a pause of 0 or more, and a maxPause of at least the pause");
+        }
+        return of(new Retry(times, pause, maxPause));
+    }
+
+    /** Writes the unchanged record to this topic, with headers for its origin and the failure. The record then counts as done. */
     public static OnFailure deadLetter(String topic) {
-        return new OnFailure(List.of(new DeadLetter(topic)));
+        return of(new DeadLetter(topic));
     }
 
-    /** The record counts as done; a line in the log names it. */
+    /** Logs the record's position. The record then counts as done. */
     public static OnFailure skip() {
-        return new OnFailure(List.of(new Skip()));
+        return of(new Skip());
     }
 
-    /** The processing fails. */
+    /** Fails the processing. */
     public static OnFailure stop() {
-        return new OnFailure(List.of(new Stop()));
+        return of(new Stop());
     }
 
-    /** What comes next if this did not help. */
+    /** Adds the steps that follow when the retries of this rule are used up. The {@link #when} rules of both stay. */
     public OnFailure then(OnFailure next) {
-        List<Step> all = new ArrayList<>(steps);
-        all.addAll(next.steps);
-        return new OnFailure(all);
+        return new OnFailure(concat(steps, next.steps), concat(cases, next.cases));
     }
 
     /**
-     * What follows a failure.
-     *
-     * @param attempts so far
-     * @param canPass whether another attempt may go well: not for bytes that cannot be deserialized
-     * @return a {@link Retry} of one time and the pause before it, or another step
+     * Applies another rule, instead of this one's steps, if the failure or one of its causes has this type. The first matching rule wins.
+     * The causes of a {@link RecordDeserializationException} are ignored, because a parser's {@code IOException} is no outage.
      */
-    Step after(int attempts, boolean canPass) {
-        int retries = attempts - 1;
+    public OnFailure when(Class<? extends Throwable> type, OnFailure rule) {
+        return when(
+                failure -> Stream.iterate(
+                                failure,
+                                Objects::nonNull,
+                                cause -> cause instanceof RecordDeserializationException ? null : cause.getCause())
+                        .limit(MAX_CAUSES)
+                        .anyMatch(type::isInstance),
+                rule);
+    }
+
+    /** Like {@link #when(Class, OnFailure)}, for failures that pass a test, such as one for an HTTP status. */
+    public OnFailure when(Predicate<? super Throwable> test, OnFailure rule) {
+        return new OnFailure(steps, concat(cases, List.of(new Case(test, rule))));
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    private OnFailure ruleFor(Throwable failure) {
+        for (Case each : cases) {
+            if (each.matches().test(failure)) {
+                return each.rule().ruleFor(failure);
+            }
+        }
+        return this;
+    }
+
+    /**
+     * Returns the step that follows a failure: a single {@link Retry} with its pause, or a last step.
+     *
+     * @param attempts the number of failed attempts, including this one
+     * @param isRetriable false for bytes that cannot be deserialized
+     */
+    Step after(int attempts, boolean isRetriable) {
+        long retries = attempts - 1L;
         for (Step step : steps) {
             if (!(step instanceof Retry retry)) {
                 return step;
             }
-            if (canPass && retries < retry.times()) {
-                return new Retry(1, retry.pause().multipliedBy(1L << Math.min(retries, 20)));
+            if (isRetriable && retries < retry.times()) {
+                Duration pause = retry.pause().multipliedBy(1L << Math.min(retries, MAX_DOUBLINGS));
+                return new Retry(1, pause.compareTo(retry.maxPause()) < 0 ? pause : retry.maxPause());
             }
-            retries -= canPass ? retry.times() : 0;
+            retries -= isRetriable ? retry.times() : 0;
         }
         return new Stop();
     }

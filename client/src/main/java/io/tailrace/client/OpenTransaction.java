@@ -20,25 +20,43 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class OpenTransaction<K, V> {
 
-    private final Bridge bridge;
-    private final Turn turn;
-    private final Function<ProducerRecord<K, V>, Outgoing> encoder;
-    private volatile boolean hasSent;
+    /** Receives the records and offsets of a transaction, on any thread. */
+    interface Target {
 
-    OpenTransaction(Bridge bridge, Turn turn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
-        this.bridge = bridge;
-        this.turn = turn;
+        Uni<RecordMetadata> write(Outgoing record);
+
+        void addOffsets(java.util.function.Consumer<TransactedOffsets> add);
+    }
+
+    private final Target target;
+    private final Function<ProducerRecord<K, V>, Outgoing> encoder;
+
+    OpenTransaction(Target target, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+        this.target = target;
         this.encoder = encoder;
+    }
+
+    /** Returns a transaction that writes directly to the turn. */
+    static <K, V> OpenTransaction<K, V> of(Bridge bridge, Turn turn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+        Target direct = new Target() {
+            @Override
+            public Uni<RecordMetadata> write(Outgoing record) {
+                return bridge.uni(() -> turn.write(record));
+            }
+
+            @Override
+            public void addOffsets(java.util.function.Consumer<TransactedOffsets> add) {
+                add.accept(turn.offsets());
+            }
+        };
+        return new OpenTransaction<>(direct, encoder);
     }
 
     /**
      * Sends for each subscriber, as {@link Producer#send} does. Readers get the record when the transaction is committed. If it cannot be written the transaction is aborted, whatever becomes of this failure.
      */
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
-        return Uni.createFrom().deferred(() -> {
-            Outgoing encoded = encoder.apply(record);
-            return write(encoded);
-        });
+        return Uni.createFrom().deferred(() -> target.write(encoder.apply(record)));
     }
 
     /**
@@ -46,12 +64,11 @@ public final class OpenTransaction<K, V> {
      * you like.
      */
     public void acknowledge(Delivery<?, ?> delivery) {
-        turn.offsets()
-                .add(
-                        delivery.member(),
-                        delivery.ledger(),
-                        delivery.topicPartition(),
-                        delivery.record().offset());
+        target.addOffsets(offsets -> offsets.add(
+                delivery.member(),
+                delivery.ledger(),
+                delivery.topicPartition(),
+                delivery.record().offset()));
     }
 
     /**
@@ -61,24 +78,7 @@ public final class OpenTransaction<K, V> {
      * @param group as {@code consumer.groupMetadata()} of Kafka's own client or {@link Steering#group} returns it
      */
     public void sendOffsets(Map<TopicPartition, Long> offsets, ConsumerGroupMetadata group) {
-        turn.offsets().add(group, offsets);
-    }
-
-    Uni<RecordMetadata> write(Outgoing record) {
-        hasSent = true;
-        return bridge.uni(() -> turn.write(record));
-    }
-
-    Turn turn() {
-        return turn;
-    }
-
-    /** The same transaction, for the work on one record: {@link #hasSent} is about that alone. */
-    OpenTransaction<K, V> forOneRecord() {
-        return new OpenTransaction<>(bridge, turn, encoder);
-    }
-
-    boolean hasSent() {
-        return hasSent;
+        Map<TopicPartition, Long> copy = Map.copyOf(offsets);
+        target.addOffsets(all -> all.add(group, copy));
     }
 }

@@ -55,6 +55,11 @@ final class Outgoing {
         this.sizeBytes = size;
     }
 
+    /** Returns the same record without a receipt, to write it again. */
+    Outgoing copy() {
+        return new Outgoing(topic, partition, timestampMs, key, value, headers);
+    }
+
     void isSentFor(Receipt who) {
         receipt = who;
     }

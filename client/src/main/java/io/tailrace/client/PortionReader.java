@@ -3,42 +3,33 @@ package io.tailrace.client;
 
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Promise;
-import java.util.Collection;
 import java.util.List;
-import java.util.function.BiFunction;
-import org.apache.kafka.common.record.internal.Record;
+import java.util.function.BiConsumer;
 
-/**
- * Reads a member's records for a {@link BatchRun} or a {@link TransactedRun}, one portion for each call of {@link #read}. On the user's context only.
- *
- * @param <I> what the run keeps of each record
- */
-final class PortionReader<I> {
+/** Reads a member's records for a {@link BatchRun} or a {@link TransactedRun}, one portion for each {@link #read}. It runs only on the user's context. */
+final class PortionReader {
 
     private final GroupMember member;
     private final RecordWork<?, ?> records;
-    private final BiFunction<RawRecord, AckLedger, I> item;
-    private final Collection<I> waiting;
+    private final BiConsumer<List<RawRecord>, AckLedger> receiver;
     private final Promise<Void> end;
     private final Runnable arrival;
     private boolean isReading;
 
     /**
-     * @param waiting gets an item for each record
+     * @param receiver gets consecutive records of one partition
      * @param end completed when the stream ends
      * @param arrival called after each portion
      */
     PortionReader(
             GroupMember member,
             RecordWork<?, ?> records,
-            BiFunction<RawRecord, AckLedger, I> item,
-            Collection<I> waiting,
+            BiConsumer<List<RawRecord>, AckLedger> receiver,
             Promise<Void> end,
             Runnable arrival) {
         this.member = member;
         this.records = records;
-        this.item = item;
-        this.waiting = waiting;
+        this.receiver = receiver;
         this.end = end;
         this.arrival = arrival;
     }
@@ -60,9 +51,12 @@ final class PortionReader<I> {
             end.tryComplete();
         } else {
             for (GroupMember.Delivered some : next.result()) {
-                for (Record each : some.records().all()) {
-                    waiting.add(item.apply(RawRecord.copy(some.records().origin(), each), some.ledger()));
-                }
+                RawRecords.Origin origin = some.records().origin();
+                receiver.accept(
+                        some.records().all().stream()
+                                .map(each -> RawRecord.copy(origin, each))
+                                .toList(),
+                        some.ledger());
             }
             arrival.run();
         }

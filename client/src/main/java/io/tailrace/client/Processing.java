@@ -10,10 +10,12 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Work on the records of a group, which a member does for as long as it runs: many at once, in order where that matters, acknowledged when the work on each is done. Immutable; nothing happens before {@link #run}
- * is subscribed.
+ * Processes the records of a group: many at once, in order where that matters, and each acknowledged when its work is done. Immutable.
+ * Nothing happens before {@link #run} is subscribed.
  *
  * <pre>{@code
  * consumer.process("workers", "orders", order -> handle(order))
@@ -26,22 +28,81 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Processing<K, V> {
 
-    private static final int AT_ONCE = 16;
+    private static final Logger log = LoggerFactory.getLogger(Processing.class);
+    private static final int DEFAULT_PARALLELISM = 16;
 
-    /** How work is handed out: record by record, in batches or in transactions. */
+    /** Runs the work: record by record, in batches or in transactions. */
     interface Way<K, V> {
 
-        /** @return completes when the stream does, and fails with the first failure that no rule takes care of */
+        /** @return completes when the stream does, and fails with the first failure that no rule handles */
         Future<Void> run(Plan<K, V> plan, GroupMember member, RecordWork<K, V> records);
     }
 
-    /** All that is chosen. */
-    record Plan<K, V>(
-            Membership membership,
-            @Nullable Way<K, V> way,
-            int atOnce,
-            Function<RawRecord, Object> lane,
-            OnFailure onFailure) {}
+    private enum Kind {
+        RECORDS,
+        BATCHES,
+        TRANSACTIONS
+    }
+
+    /** The settings of a processing. A plan does not change once a {@link Processing} has it. */
+    static final class Plan<K, V> {
+
+        private final Membership membership;
+        private @Nullable Way<K, V> way;
+        private Kind kind = Kind.RECORDS;
+        private @Nullable Integer parallelism;
+        private @Nullable Integer maxBatches;
+        private Function<RawRecord, Object> lane = Processing::partition;
+        private OnFailure onFailure = OnFailure.DEFAULT;
+        private @Nullable Duration timeout;
+
+        private Plan(Membership membership, @Nullable Way<K, V> way) {
+            this.membership = membership;
+            this.way = way;
+        }
+
+        private Plan<K, V> copy() {
+            Plan<K, V> copy = new Plan<>(membership, way);
+            copy.kind = kind;
+            copy.parallelism = parallelism;
+            copy.maxBatches = maxBatches;
+            copy.lane = lane;
+            copy.onFailure = onFailure;
+            copy.timeout = timeout;
+            return copy;
+        }
+
+        Membership membership() {
+            return membership;
+        }
+
+        @Nullable
+        Way<K, V> way() {
+            return way;
+        }
+
+        int parallelism() {
+            return parallelism == null ? DEFAULT_PARALLELISM : parallelism;
+        }
+
+        int maxBatches() {
+            return maxBatches == null ? 1 : maxBatches;
+        }
+
+        /** Records with equal lanes are processed one after the other. */
+        Function<RawRecord, Object> lane() {
+            return lane;
+        }
+
+        OnFailure onFailure() {
+            return onFailure;
+        }
+
+        @Nullable
+        Duration timeout() {
+            return timeout;
+        }
+    }
 
     private final Plan<K, V> plan;
     private final Function<Plan<K, V>, Uni<Void>> runner;
@@ -51,51 +112,85 @@ public final class Processing<K, V> {
         this.runner = runner;
     }
 
-    /** @param way null if it is still to be chosen */
+    /** @param way null if the work follows later */
     static <K, V> Processing<K, V> of(
             Membership membership, @Nullable Way<K, V> way, Function<Plan<K, V>, Uni<Void>> runner) {
-        return new Processing<>(new Plan<>(membership, way, AT_ONCE, Processing::partition, OnFailure.UNSAID), runner);
+        return new Processing<>(new Plan<>(membership, way), runner);
     }
 
-    private Processing<K, V> with(int atOnce, Function<RawRecord, Object> lane, OnFailure onFailure) {
-        return new Processing<>(new Plan<>(plan.membership(), plan.way(), atOnce, lane, onFailure), runner);
+    private Processing<K, V> with(java.util.function.Consumer<Plan<K, V>> change) {
+        Plan<K, V> next = plan.copy();
+        change.accept(next);
+        return new Processing<>(next, runner);
     }
 
-    private Processing<K, V> with(Way<K, V> way) {
-        return new Processing<>(
-                new Plan<>(plan.membership(), way, plan.atOnce(), plan.lane(), plan.onFailure()), runner);
-    }
-
-    /** How many records are worked on at once; 16 unless said. */
-    public Processing<K, V> inParallel(int records) {
-        if (records < 1) {
-            throw new IllegalArgumentException("inParallel takes 1 or more, not " + records);
+    private Processing<K, V> with(Kind kind, Way<K, V> way) {
+        if (plan.kind != Kind.RECORDS && plan.kind != kind) {
+            throw new IllegalStateException(
+                    "inBatches and inTransactions each have their own work, and one of them would never run: use inTransactionalBatches");
         }
-        return with(records, plan.lane(), plan.onFailure());
+        return with(next -> {
+            next.kind = kind;
+            next.way = way;
+        });
     }
 
-    /** Records of a key are worked on one after the other, in order. Those without a key have no order. */
-    public Processing<K, V> byKey() {
-        return with(plan.atOnce(), Processing::key, plan.onFailure());
+    private static void requirePositive(String method, int count) {
+        if (count < 1) {
+            throw new IllegalArgumentException(method + " takes 1 or more, not " + count);
+        }
     }
 
-    /** Records of a partition are worked on one after the other, in order. So it is unless said. */
-    public Processing<K, V> byPartition() {
-        return with(plan.atOnce(), Processing::partition, plan.onFailure());
-    }
-
-    /** Records begin in order, and none waits for another. */
-    public Processing<K, V> inAnyOrder() {
-        return with(plan.atOnce(), record -> new Object(), plan.onFailure());
-    }
-
-    /** What is done when the work on a record fails, or its bytes cannot be deserialized. Unless said the processing fails. */
-    public Processing<K, V> onFailure(OnFailure rule) {
-        return with(plan.atOnce(), plan.lane(), rule);
+    /** Sets the maximum number of calls of the work that run at once. The default is 16. For {@link #inBatches}, use {@link #batchesInParallel}. */
+    public Processing<K, V> inParallel(int records) {
+        requirePositive("inParallel", records);
+        return with(next -> next.parallelism = records);
     }
 
     /**
-     * Works on several records at once, such as the rows of one insert. One batch follows the other, so that a slow one delays the next, and records come in the order of their partitions.
+     * Lets several batches of {@link #inBatches} run at once. The default is 1. They share no partition, or with {@link #byKey} no key. With
+     * {@link #inAnyOrder} they have no order.
+     */
+    public Processing<K, V> batchesInParallel(int batches) {
+        requirePositive("batchesInParallel", batches);
+        return with(next -> next.maxBatches = batches);
+    }
+
+    /** Processes the records of each key in order. Records without a key have no order. */
+    public Processing<K, V> byKey() {
+        return with(next -> next.lane = Processing::key);
+    }
+
+    /** Processes the records of each partition in order. This is the default. */
+    public Processing<K, V> byPartition() {
+        return with(next -> next.lane = Processing::partition);
+    }
+
+    /** Starts records in order, without waiting for earlier ones to finish. */
+    public Processing<K, V> inAnyOrder() {
+        return with(next -> next.lane = record -> new Object());
+    }
+
+    /** Sets the rule for records whose work fails or whose bytes cannot be deserialized. By default the processing fails. */
+    public Processing<K, V> onFailure(OnFailure rule) {
+        return with(next -> next.onFailure = rule);
+    }
+
+    /**
+     * Cancels a call of the work that takes longer, and passes a {@link org.apache.kafka.common.errors.TimeoutException} to the {@linkplain
+     * #onFailure failure rule}. By default there is no limit. In transactions the default is the producer's transaction timeout, and the
+     * time starts again with each completed send.
+     */
+    public Processing<K, V> withTimeout(Duration timeout) {
+        if (timeout.toMillis() < 1) {
+            throw new IllegalArgumentException("withTimeout takes 1 ms or more, not " + timeout);
+        }
+        return with(next -> next.timeout = timeout);
+    }
+
+    /**
+     * Processes several records in one call, such as the rows of one insert. Records keep the order of their partitions. Batches run one
+     * after the other, unless {@link #batchesInParallel} allows more.
      *
      * <pre>{@code
      * consumer.process("loaders", "orders")
@@ -104,11 +199,13 @@ public final class Processing<K, V> {
      *         .run()
      * }</pre>
      *
-     * <p>A batch that fails is retried as a whole. Before a record becomes a dead letter or is skipped, the work is done on each record alone: only those that fail again are given up.
+     * <p>A failed batch is retried as a whole. After the last retry each record is tried alone, and only those that fail again become dead
+     * letters or are skipped.
      *
-     * @param records at most
-     * @param wait for more of them, after the first one
+     * @param records the maximum size of a batch
+     * @param wait how long the first record of a batch waits for more
      * @param work replaces work that was given to {@code process}
+     * @throws IllegalStateException after {@link #inTransactions}; use {@link #inTransactionalBatches}
      */
     public Processing<K, V> inBatches(
             int records, Duration wait, Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work) {
@@ -116,11 +213,12 @@ public final class Processing<K, V> {
             throw new IllegalArgumentException(
                     "inBatches takes 1 record or more and no negative time, not " + records + " and " + wait);
         }
-        return with((chosen, member, each) -> new BatchRun<>(chosen, member, each, records, wait, work).run());
+        return with(Kind.BATCHES, (chosen, member, each) -> new BatchRun<>(chosen, member, each, records, wait, work)
+                .run());
     }
 
     /**
-     * Works in transactions, each with many records: what the work writes becomes readable, and its records count as done, together or not at all.
+     * Processes records exactly once: the records that the work sends become readable, and its input counts as done, together or not at all.
      *
      * <pre>{@code
      * consumer.process("billing", "orders")
@@ -130,28 +228,67 @@ public final class Processing<K, V> {
      *         .run()
      * }</pre>
      *
-     * <p>A transaction begins no more work after two seconds, and is committed when that in progress is done. If it cannot be committed, or work fails that has already sent something, the transaction is aborted and its
-     * work is done again: the work may run more than once for a record, and counts once. Dead letters are part of the transaction.
+     * <p>A transaction holds many records and their dead letters, and accepts no more after two seconds. If it is aborted, the client writes
+     * the results of healthy records again in the next one, at new offsets, without calling their work. Work that sends after an earlier
+     * send has completed may have used that offset, so it is called again. So is work whose partition has moved. The result counts once.
      *
-     * <p>Without {@link #onFailure}, work that fails with an {@link java.io.IOException} or a {@link org.apache.kafka.common.errors.RetriableException} is done again, and any other failure ends the processing.
+     * <p>Without {@link #onFailure}, work that fails with an {@link java.io.IOException} or a {@link
+     * org.apache.kafka.common.errors.RetriableException} is retried, and any other failure ends the processing.
      *
-     * @param producer for this alone, as its transactions run one after the other
+     * @param producer used by this processing alone, because its transactions run one after the other
      * @param work replaces work that was given to {@code process}
+     * @throws IllegalStateException after {@link #inBatches}; use {@link #inTransactionalBatches}
      */
     public <L, W> Processing<K, V> inTransactions(
             Producer<L, W> producer,
             BiFunction<? super ConsumerRecord<K, V>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
-        return with((chosen, member, each) -> new TransactedRun<>(chosen, member, each, producer, work).run());
+        return with(Kind.TRANSACTIONS, (chosen, member, each) -> new TransactedRun<>(
+                        chosen,
+                        member,
+                        each,
+                        producer,
+                        1,
+                        (one, transaction) -> each.call(one.get(0), record -> work.apply(record, transaction)))
+                .run());
     }
 
     /**
-     * Joins the group and works. Work begins on the Vert.x context that subscribes, on an event loop if there is none.
+     * Like {@link #inTransactions}, with several records in each call. A batch has consecutive records of one partition, and does not wait
+     * for more. The batches of a partition run one after the other, and those of different partitions {@linkplain #inParallel in parallel}.
+     * Failures are handled as in {@link #inBatches}.
      *
-     * @return completes when the client closes in order, and fails with the first failure that is left to it. To end it is to cancel it: what has begun is finished and committed, for ten seconds at most
+     * @param records the maximum size of a batch
+     */
+    public <L, W> Processing<K, V> inTransactionalBatches(
+            Producer<L, W> producer,
+            int records,
+            BiFunction<? super List<ConsumerRecord<K, V>>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
+        requirePositive("inTransactionalBatches", records);
+        return with(Kind.TRANSACTIONS, (chosen, member, each) -> new TransactedRun<>(
+                        chosen,
+                        member,
+                        each,
+                        producer,
+                        records,
+                        (batch, transaction) -> each.call(batch, readable -> work.apply(readable, transaction)))
+                .run());
+    }
+
+    /**
+     * Joins the group and processes its records. Work starts on the Vert.x context that subscribes, or on an event loop if there is none.
+     * Cancel the subscription to stop: work that has started then has ten seconds to finish and commit.
+     *
+     * @return completes when the client closes gracefully, and fails with the first failure that no rule handles
      */
     public Uni<Void> run() {
-        if (plan.way() == null) {
+        if (plan.way == null) {
             throw new IllegalStateException("there is no work: give it to process, inBatches or inTransactions");
+        }
+        if (plan.maxBatches != null && plan.kind != Kind.BATCHES) {
+            throw new IllegalStateException("batchesInParallel needs inBatches; other work uses inParallel");
+        }
+        if (plan.kind == Kind.BATCHES && plan.parallelism != null && plan.maxBatches == null) {
+            log.warn("group {}: inParallel has no effect on inBatches; use batchesInParallel", plan.membership.group());
         }
         return runner.apply(plan);
     }

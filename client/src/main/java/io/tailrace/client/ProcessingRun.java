@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member that does what a {@link Processing} says. Reads ahead a little of each partition, so that one with slow work does not stop the others.
@@ -60,7 +60,7 @@ final class ProcessingRun<K, V> {
         this.member = member;
         this.records = records;
         this.work = work;
-        this.lanes = new Lanes<>(plan.atOnce());
+        this.lanes = new Lanes<>(plan.parallelism());
     }
 
     /** Completes when the stream does, and fails with the first failure that no rule takes care of. */
@@ -126,18 +126,20 @@ final class ProcessingRun<K, V> {
             own.runOnContext(there -> member.release(partition, this));
         }
         if (!end.future().isComplete() && job.item().ledger().begin()) {
-            attempt(job, 1);
+            attempt(job, null);
         } else {
             lanes.done(job.lane()); // another member has the partition, and begins with this record
         }
     }
 
-    private void attempt(Job<Object, Item> job, int attempts) {
-        records.run(job.item().record(), work, failure -> {
+    /** @param history null before the first failure */
+    private void attempt(Job<Object, Item> job, OnFailure.@Nullable History history) {
+        RawRecord record = job.item().record();
+        records.run(record, records.within(plan.timeout(), records.call(record, work)), failure -> {
             if (failure == null) {
                 done(job);
             } else {
-                failed(job, attempts, failure);
+                failed(job, history == null ? new OnFailure.History() : history, failure);
             }
         });
     }
@@ -148,17 +150,24 @@ final class ProcessingRun<K, V> {
         begin();
     }
 
-    private void failed(Job<Object, Item> job, int attempts, Throwable failure) {
-        if (end.future().isComplete()) {
-            job.item().ledger().giveUp();
+    private void failed(Job<Object, Item> job, OnFailure.History history, Throwable failure) {
+        if (end.future().isComplete() || job.item().ledger().isLost()) {
+            abandon(job);
             return;
         }
-        Step step = plan.onFailure().after(attempts, !(failure instanceof RecordDeserializationException));
+        Step step = history.add(plan.onFailure(), failure);
         if (step instanceof Retry retry) {
-            records.after(retry, () -> attempt(job, attempts + 1));
+            records.failures().report(step, job.item().record(), failure);
+            records.after(retry.pause(), () -> {
+                if (end.future().isComplete() || job.item().ledger().isLost()) {
+                    abandon(job);
+                } else {
+                    attempt(job, history);
+                }
+            });
             return;
         }
-        records.run(RecordWork.giveUp(step, job.item().record(), failure, records::writeDeadLetter), cause -> {
+        records.run(records.giveUp(step, job.item().record(), failure), cause -> {
             if (cause == null) {
                 done(job);
             } else {
@@ -166,6 +175,13 @@ final class ProcessingRun<K, V> {
                 job.item().ledger().giveUp();
             }
         });
+    }
+
+    /** Leaves the record to the next owner of its partition. */
+    private void abandon(Job<Object, Item> job) {
+        job.item().ledger().giveUp();
+        lanes.done(job.lane());
+        begin();
     }
 
     private static TopicPartition partition(Item item) {

@@ -109,8 +109,20 @@ public final class Producer<K, V> {
      *     belongs to another member or is delivered again
      */
     public <T> Uni<T> inTransaction(Function<OpenTransaction<K, V>, Uni<T>> work) {
-        return Uni.createFrom().deferred(() -> new TransactedWork(bridge, bridge.caller(), transactor)
-                .run(turn -> work.apply(new OpenTransaction<>(bridge, turn, this::encode))));
+        return inTurn(turn -> work.apply(OpenTransaction.of(bridge, turn, this::encode)));
+    }
+
+    <T> Uni<T> inTurn(Function<Transactor.Turn, Uni<T>> work) {
+        return Uni.createFrom().deferred(() -> new TransactedWork(bridge, bridge.caller(), transactor).run(work));
+    }
+
+    OpenTransaction<K, V> sendingTo(OpenTransaction.Target target) {
+        return new OpenTransaction<>(target, this::encode);
+    }
+
+    /** Returns the context of the producer's client, on which a turn is used. */
+    Context context() {
+        return bridge.own();
     }
 
     /**

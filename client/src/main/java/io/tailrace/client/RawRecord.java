@@ -38,6 +38,10 @@ record RawRecord(
         return bytes == null ? null : ByteBuffer.wrap(Utils.toArray(bytes));
     }
 
+    int sizeBytes() {
+        return (key == null ? 0 : key.remaining()) + (value == null ? 0 : value.remaining());
+    }
+
     TopicPartition topicPartition() {
         return origin.partition();
     }

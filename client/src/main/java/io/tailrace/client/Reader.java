@@ -81,6 +81,12 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         }
     }
 
+    /** Returns the offset after all records and markers that have been taken; -1 if the partition is not read. */
+    long position(TopicPartition partition) {
+        PartitionCursor cursor = cursors.get(partition);
+        return cursor == null ? -1 : cursor.offset;
+    }
+
     /** Delivers nothing of the partition for a while; others go on. */
     void pause(TopicPartition partition) {
         PartitionCursor cursor = cursors.get(partition);

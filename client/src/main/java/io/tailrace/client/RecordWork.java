@@ -4,88 +4,115 @@ package io.tailrace.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.subscription.Cancellable;
+import io.tailrace.client.OnFailure.Step;
 import io.vertx.core.Context;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** What all kinds of {@link Processing} share: runs the user's work on a record, and the last step of a rule for failures. On the user's context only. */
-record RecordWork<K, V>(Bridge bridge, Context user, TypedRecords<K, V> records, Writer deadLetters) {
+/** The parts that all kinds of {@link Processing} share: calls of the user's work, and failure rules. It runs only on the user's context. */
+record RecordWork<K, V>(
+        Bridge bridge, Context user, TypedRecords<K, V> records, Writer deadLetters, FailureLog failures) {
 
-    private static final Logger log = LoggerFactory.getLogger(RecordWork.class);
-
-    /** @param over called with the failure, or null: at once if the work is done at once, else in a later turn */
-    void run(
-            RawRecord raw,
-            Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work,
-            Consumer<@Nullable Throwable> over) {
-        Uni<?> all = Uni.createFrom().deferred(() -> {
+    /** Deserializes the record when subscribed, and calls the work unless the record is skipped. */
+    Uni<?> call(RawRecord raw, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
+        return Uni.createFrom().deferred(() -> {
             ConsumerRecord<K, V> record = records.read(raw);
             return record == null
                     ? Uni.createFrom().voidItem()
                     : work.apply(record).replaceWithVoid();
         });
+    }
+
+    /** Like {@link #call(RawRecord, Function)}, for a batch. */
+    Uni<?> call(List<RawRecord> batch, Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work) {
+        return Uni.createFrom().deferred(() -> {
+            List<ConsumerRecord<K, V>> readable = new ArrayList<>(batch.size());
+            for (RawRecord raw : batch) {
+                ConsumerRecord<K, V> record = records.read(raw);
+                if (record != null) {
+                    readable.add(record);
+                }
+            }
+            return readable.isEmpty()
+                    ? Uni.createFrom().voidItem()
+                    : work.apply(readable).replaceWithVoid();
+        });
+    }
+
+    /** Returns work that is cancelled and fails if it takes longer than the timeout. */
+    Uni<?> within(@Nullable Duration timeout, Uni<?> work) {
+        if (timeout == null) {
+            return work;
+        }
+        return Uni.createFrom().<Void>emitter(result -> {
+            long timer = user.owner().setTimer(timeout.toMillis(), late -> result.fail(timedOut(timeout)));
+            Cancellable running = work.subscribe().with(done -> result.complete(null), result::fail);
+            result.onTermination(() -> {
+                user.owner().cancelTimer(timer);
+                running.cancel();
+            });
+        });
+    }
+
+    static TimeoutException timedOut(Duration timeout) {
+        return new TimeoutException("the work did not finish within " + timeout.toMillis() + " ms");
+    }
+
+    /** Like {@link #run(Uni, Consumer)}, as a part of the record's trace. */
+    void run(RawRecord raw, Uni<?> work, Consumer<@Nullable Throwable> onEnd) {
         if (!bridge.traces().isOn()) {
-            run(all, over);
+            run(work, onEnd);
             return;
         }
         Traces.Work traced = bridge.traces().begin(user, raw);
         traced.context()
-                .runOnContext(go -> run(all.onItemOrFailure().invoke((done, failure) -> traced.ended(failure)), over));
+                .runOnContext(
+                        go -> run(work.onItemOrFailure().invoke((done, failure) -> traced.ended(failure)), onEnd));
     }
 
-    /** As {@link #run(RawRecord, Function, Consumer)}, for work that belongs to no single record. */
-    void run(Uni<?> work, Consumer<@Nullable Throwable> over) {
+    /** @param onEnd receives the failure, or null: at once if the work completes at once, otherwise in a later task */
+    void run(Uni<?> work, Consumer<@Nullable Throwable> onEnd) {
         Thread here = Thread.currentThread();
-        boolean[] isBegun = {false};
+        boolean[] isSubscribed = {false};
         Consumer<@Nullable Throwable> back = failure -> {
-            if (Thread.currentThread() == here && !isBegun[0]) {
-                over.accept(failure);
+            if (Thread.currentThread() == here && !isSubscribed[0]) {
+                onEnd.accept(failure);
             } else {
-                user.runOnContext(later -> over.accept(failure));
+                user.runOnContext(later -> onEnd.accept(failure));
             }
         };
         work.subscribe().with(done -> back.accept(null), back);
-        isBegun[0] = true;
+        isSubscribed[0] = true;
     }
 
-    /** Runs the task on the user's context after a pause, as a rule for failures says. */
-    void after(OnFailure.Retry retry, Runnable task) {
-        user.owner().setTimer(Math.max(1, retry.pause().toMillis()), due -> user.runOnContext(later -> task.run()));
+    /** Runs the task on the user's context after a pause. */
+    void after(Duration pause, Runnable task) {
+        user.owner().setTimer(Math.max(1, pause.toMillis()), due -> user.runOnContext(later -> task.run()));
     }
 
-    Uni<?> writeDeadLetter(Outgoing letter) {
-        return bridge.uni(user, () -> deadLetters.writeOne(letter));
-    }
-
-    /**
-     * The last step of a rule, when no retry is left.
-     *
-     * @param write for dead letters
-     * @return fails if the processing is to end
-     */
-    static Uni<?> giveUp(OnFailure.Step step, RawRecord record, Throwable failure, Function<Outgoing, Uni<?>> write) {
-        return switch (step) {
-            case OnFailure.DeadLetter letter -> write.apply(letter(letter.topic(), record, failure));
-            case OnFailure.Skip skip -> {
-                log.warn("offset {} of {} is skipped", record.offset(), record.topicPartition(), failure);
-                yield Uni.createFrom().voidItem();
-            }
-            case OnFailure.Retry retry -> throw new IllegalArgumentException("a retry is no last step");
-            case OnFailure.Stop stop -> Uni.createFrom().failure(failure);
-        };
+    /** Applies the last step of a rule outside of a transaction. The result fails if the processing has to end. */
+    Uni<?> giveUp(Step step, RawRecord record, Throwable failure) {
+        if (step instanceof OnFailure.Stop) {
+            return Uni.createFrom().failure(failure);
+        }
+        Uni<?> written = step instanceof OnFailure.DeadLetter letter
+                ? bridge.uni(user, () -> deadLetters.writeOne(letter(letter.topic(), record, failure)))
+                : Uni.createFrom().voidItem();
+        return written.invoke(() -> failures.report(step, record, failure));
     }
 
     /** The names of the headers are those that SmallRye's connector uses, so that tools for its dead letters work. */
-    private static Outgoing letter(String topic, RawRecord record, Throwable failure) {
+    static Outgoing letter(String topic, RawRecord record, Throwable failure) {
         List<Header> headers = new ArrayList<>(List.of(record.headers().toArray()));
         headers.add(
                 header("dead-letter-exception-class-name", failure.getClass().getName()));

@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,5 +94,31 @@ final class RegularCommits {
                 commitNow().onSuccess(later::complete).onFailure(later::fail);
             }
         });
+    }
+
+    /** The client may have closed since the stream ended: the outcome is the same as before that. */
+    static Future<Void> late(Throwable failure, TopicPartition partition, AckLedger ledger, long end) {
+        if (!ledger.isLost() || failure instanceof CommitFailedException) {
+            return Future.failedFuture(failure);
+        }
+        return ledger.isCommitted(end) ? Future.succeededFuture() : Future.failedFuture(comesAgain(partition, end));
+    }
+
+    /** Commits, and fails unless the group then has all offsets before the end. */
+    Future<Void> commitNow(TopicPartition partition, AckLedger ledger, long end) {
+        return commitNow().compose(done -> {
+            if (ledger.isCommitted(end)) {
+                return Future.succeededFuture();
+            }
+            return Future.failedFuture(
+                    ledger.isLost()
+                            ? comesAgain(partition, end)
+                            : new RetriableCommitFailedException("a transaction commits for " + partition));
+        });
+    }
+
+    private static CommitFailedException comesAgain(TopicPartition partition, long end) {
+        return new CommitFailedException(partition + " went to another member, or the stream ended, before offset "
+                + (end - 1) + " was committed: it comes again");
     }
 }

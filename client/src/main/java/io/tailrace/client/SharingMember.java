@@ -108,7 +108,7 @@ final class SharingMember implements Lifecycle.Part {
                 beatIn(Math.max(1, answer.heartbeatIntervalMs()));
                 return;
             }
-            switch (Errors.forException(done.cause())) {
+            switch (GroupProtocol.memberError(Errors.forException(done.cause()), epoch)) {
                 case FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID -> {
                     epoch = 0;
                     beatIn(1);

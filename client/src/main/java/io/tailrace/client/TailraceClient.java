@@ -93,6 +93,10 @@ public final class TailraceClient {
                         }));
     }
 
+    void watchFailures(FailureLog.Listener listener) {
+        bridge.failureListeners().add(listener);
+    }
+
     String id() {
         return options.clientId();
     }

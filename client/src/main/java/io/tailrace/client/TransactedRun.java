@@ -3,388 +3,518 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.subscription.UniEmitter;
-import io.smallrye.mutiny.subscription.UniSubscription;
-import io.tailrace.client.Lanes.Job;
+import io.tailrace.client.Backlog.Task;
 import io.tailrace.client.OnFailure.Retry;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
+import io.tailrace.client.Transactor.Turn;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import org.apache.kafka.clients.consumer.CommitFailedException;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
-import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.ProducerFencedException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Works on records in transactions, one after the other. A group has one offset for each partition, so a transaction always has the first records of a partition that are left, without a gap.
+ * Processes records exactly once, in one transaction after the other. It runs only on the user's context.
  *
- * <p>On the user's context only.
+ * <p>Calls of the work outlive transactions. A transaction commits the finished tasks of each {@link Backlog}, as soon as no other task has
+ * written to it. After an abort, the next transaction writes the outputs of each {@link WorkCall} again, in the order of its lane.
  */
-final class TransactedRun<K, V, L, W> {
+final class TransactedRun<L, W> {
 
     private static final Logger log = LoggerFactory.getLogger(TransactedRun.class);
+    private static final Duration TICK = Duration.ofMillis(50);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** Records in a transaction. An aborted transaction halves the number, and one that commits in time doubles it again. */
-    private static final int MOST = 4_096;
+    /** With so many bytes of input, a run that has work reads no more. */
+    private static final long MAX_BYTES = 32 << 20;
 
-    /** After this time a transaction begins no more work, unless a quarter of its longest time is shorter. */
-    private static final Duration ENOUGH = Duration.ofSeconds(2);
-
-    private static final Retry AGAIN = new Retry(1, Duration.ofMillis(200));
-
-    private static final class Item {
-
-        private final RawRecord record;
-        private final AckLedger ledger;
-        private int attempts;
-
-        /** Whether a pause before the next attempt holds back this record, and those after it in the partition. */
-        private boolean isPaused;
-
-        /** In the open transaction. */
-        private boolean isDone;
-
-        /** What happens to the record in place of work, after this failure. */
-        private @Nullable Step lastStep;
-
-        private Throwable failure = new IllegalStateException("no failure");
-
-        Item(RawRecord record, AckLedger ledger) {
-            this.record = record;
-            this.ledger = ledger;
-        }
-    }
-
-    private final Plan<K, V> plan;
+    private final Plan<?, ?> plan;
+    private final OnFailure onFailure;
     private final GroupMember member;
-    private final RecordWork<K, V> records;
+    private final RecordWork<?, ?> records;
     private final Producer<L, W> producer;
-    private final BiFunction<? super ConsumerRecord<K, V>, OpenTransaction<L, W>, ? extends Uni<?>> work;
-
-    /** In the order of their partitions, until they are committed. */
-    private final Set<Item> waiting = new LinkedHashSet<>();
-
+    private final int batchSize;
+    private final BiFunction<List<RawRecord>, OpenTransaction<L, W>, Uni<?>> work;
     private final Promise<Void> end = Promise.promise();
-    private final PortionReader<Item> portions;
-    private int size = MOST;
-    private boolean isWorking;
+    private final PortionReader portions;
+    private final Map<AckLedger, Backlog> backlogs = new LinkedHashMap<>();
+
+    /** The backlogs that may have a task to start. They take turns. */
+    private final Set<Backlog> runnable = new LinkedHashSet<>();
+
+    /** The calls that count against the parallelism. */
+    private final Set<WorkCall> running = new LinkedHashSet<>();
+
+    private @Nullable TransactionPace pace;
+    private @Nullable RunTransaction transaction;
+    private long transactions;
+
+    /** True from the request for a transaction until the next one may be requested. */
+    private boolean isBusy;
+
+    /** True if a new transaction may find work. The first one ends a transaction that a killed program has left open. */
+    private boolean needsTransaction = true;
+
+    private boolean wasAborted;
+    private boolean hasChainedSends;
+    private boolean isAdvancing;
+    private boolean isTicking;
 
     TransactedRun(
-            Plan<K, V> plan,
+            Plan<?, ?> plan,
             GroupMember member,
-            RecordWork<K, V> records,
+            RecordWork<?, ?> records,
             Producer<L, W> producer,
-            BiFunction<? super ConsumerRecord<K, V>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
+            int batchSize,
+            BiFunction<List<RawRecord>, OpenTransaction<L, W>, Uni<?>> work) {
         this.plan = plan;
+        this.onFailure = plan.onFailure().equals(OnFailure.DEFAULT)
+                ? OnFailure.stop().when(TransactedRun::isRetriable, OnFailure.retryForever(RETRY_PAUSE, RETRY_PAUSE))
+                : plan.onFailure();
         this.member = member;
         this.records = records;
         this.producer = producer;
+        this.batchSize = batchSize;
         this.work = work;
-        this.portions = new PortionReader<>(member, records, Item::new, waiting, end, this::goOn);
+        this.portions = new PortionReader(member, records, this::add, end, this::arrived);
     }
 
-    /**
-     * Begins with an empty transaction: it ends one that this program left open when it was killed. Members wait for the offsets in that one.
-     */
     Future<Void> run() {
-        records.user()
-                .runOnContext(go -> records.run(
-                        producer.inTransaction(empty -> Uni.createFrom().voidItem()), failure -> {
-                            if (failure == null) {
-                                goOn();
-                            } else {
-                                end.tryFail(failure);
-                            }
-                        }));
-        return end.future();
+        records.user().runOnContext(go -> arrived());
+        return end.future().onComplete(ended -> records.user().runOnContext(go -> advance()));
     }
 
-    private void goOn() {
-        if (isWorking || end.future().isComplete()) {
-            return;
-        }
-        List<Item> portion = portion();
-        if (!portion.isEmpty()) {
-            isWorking = true;
-            new Transaction(portion).run();
-        } else {
-            portions.read();
-        }
-    }
-
-    /** The records of the next transaction: none of a partition that another member gets, or behind one that is paused. */
-    private List<Item> portion() {
-        Set<TopicPartition> paused = new HashSet<>();
-        List<Item> portion = new ArrayList<>();
-        Iterator<Item> all = waiting.iterator();
-        while (all.hasNext() && portion.size() < size) {
-            Item item = all.next();
-            TopicPartition partition = item.record.topicPartition();
-            if (item.ledger.isLost()) {
-                all.remove();
-            } else if (item.isPaused) {
-                paused.add(partition);
-            } else if (!paused.contains(partition)) {
-                if (item.ledger.begin()) {
-                    portion.add(item);
-                } else {
-                    all.remove();
-                }
-            }
-        }
-        return portion;
-    }
-
-    private void pause(Item item, Retry retry) {
-        TopicPartition partition = item.record.topicPartition();
-        item.isPaused = true;
-        records.bridge().own().runOnContext(there -> member.hold(partition, item));
-        records.after(retry, () -> {
-            item.isPaused = false;
-            records.bridge().own().runOnContext(there -> member.release(partition, item));
-            goOn();
-        });
-    }
-
-    /** Whether the same work may be committed in another transaction. */
-    private static boolean canPass(Throwable failure) {
+    /** Returns true if another transaction may succeed. */
+    private static boolean isRetriable(Throwable failure) {
         return Attempts.isPassing(failure)
                 || failure instanceof CommitFailedException
                 || failure instanceof TransactionAbortableException
                 || failure instanceof OutOfOrderSequenceException;
     }
 
-    private final class Transaction {
+    // Input
 
-        private final List<Item> portion;
-        private final Lanes<Object, Item> lanes = new Lanes<>(plan.atOnce());
-
-        /** The last offset of each partition on which work has begun. */
-        private final Map<TopicPartition, Long> begun = new HashMap<>();
-
-        private final Queue<UniSubscription> running = new ConcurrentLinkedQueue<>();
-        private @Nullable UniEmitter<? super Void> outcome;
-        private long enoughNanos;
-        private int count;
-        private int inWork;
-        private boolean isBeginning;
-        private boolean isOver;
-
-        /** Why the processing ends with this transaction; null if it goes on. */
-        private @Nullable Throwable stop;
-
-        /** Whether a rule for failures needs another transaction. */
-        private boolean isPlanned;
-
-        Transaction(List<Item> portion) {
-            this.portion = portion;
-            portion.forEach(item -> lanes.add(plan.lane().apply(item.record), item));
+    private void add(List<RawRecord> arrived, AckLedger ledger) {
+        Backlog backlog = backlogs.computeIfAbsent(
+                ledger, first -> new Backlog(arrived.get(0).topicPartition(), ledger));
+        for (int i = 0; i < arrived.size(); i += batchSize) {
+            List<RawRecord> batch = List.copyOf(arrived.subList(i, i + Math.min(batchSize, arrived.size() - i)));
+            Object lane = batchSize > 1 ? backlog : plan.lane().apply(batch.get(0));
+            backlog.add(new Task(backlog, batch, lane, transactions));
         }
+        holdIfFull(backlog);
+        needsTransaction = true;
+    }
 
-        void run() {
-            records.run(
-                    producer.<Void>inTransaction(open -> Uni.createFrom().emitter(emitter -> {
-                        Duration quarter = open.turn().longest().dividedBy(4);
-                        enoughNanos = System.nanoTime() + (quarter.compareTo(ENOUGH) < 0 ? quarter : ENOUGH).toNanos();
-                        outcome = emitter;
-                        begin(open);
-                    })),
-                    failure -> {
-                        isOver = true;
-                        if (failure == null) {
-                            committed();
-                        } else {
-                            aborted(failure);
-                        }
-                    });
+    private void arrived() {
+        advance();
+        if (!end.future().isComplete()
+                && (!isBusy
+                        || backlogs.values().stream().mapToLong(Backlog::bytes).sum() < MAX_BYTES)) {
+            portions.read();
         }
+    }
 
-        private void begin(OpenTransaction<L, W> open) {
-            if (isBeginning || isOver) {
-                return;
+    private void holdIfFull(Backlog backlog) {
+        if (backlog.isHeld != backlog.isFull()) {
+            backlog.isHeld = backlog.isFull();
+            records.bridge()
+                    .own()
+                    .runOnContext(
+                            backlog.isHeld
+                                    ? there -> member.hold(backlog.partition, backlog)
+                                    : there -> member.release(backlog.partition, backlog));
+        }
+    }
+
+    private void drop(Backlog backlog) {
+        for (Task task : backlog.requeue()) {
+            discardCall(task);
+        }
+        backlog.abandon();
+        holdIfFull(backlog);
+        backlogs.remove(backlog.ledger);
+        runnable.remove(backlog);
+    }
+
+    // Scheduling
+
+    /** Starts tasks, and begins or commits a transaction. Called after each event. */
+    private void advance() {
+        RunTransaction open = openTransaction();
+        if (isAdvancing) {
+            return;
+        }
+        if (end.future().isComplete()) {
+            stop();
+        } else if (open != null) {
+            isAdvancing = true;
+            boolean isTurnOver = startTasks(open, plan.parallelism());
+            isAdvancing = false;
+            if (isTurnOver || end.future().isComplete()) {
+                records.user().runOnContext(nextTurn -> advance());
+            } else if (open.started.isEmpty()) {
+                tryCommit(open);
             }
-            isBeginning = true;
-            long turnNanos = System.nanoTime() + ProcessingRun.TURN_NANOS;
-            try {
-                for (Job<Object, Item> job = lanes.next(); job != null && !isOver; job = lanes.next()) {
-                    if (isLeft(job.item())) {
-                        lanes.done(job.lane());
-                        continue;
-                    }
-                    count++;
-                    inWork++;
-                    begun.merge(
-                            job.item().record.topicPartition(),
-                            job.item().record.offset(),
-                            Math::max);
-                    attempt(open, job);
-                    if (System.nanoTime() - turnNanos > 0) {
-                        records.user().runOnContext(nextTurn -> begin(open));
-                        return;
-                    }
+        } else if (!isBusy && needsTransaction) {
+            isBusy = true;
+            records.user().runOnContext(outsideOfTraces -> beginTransaction());
+        }
+        if (!isTicking && !backlogs.isEmpty()) {
+            isTicking = true;
+            records.after(TICK, this::tick);
+        }
+    }
+
+    private @Nullable RunTransaction openTransaction() {
+        return transaction != null && transaction.isOpen() ? transaction : null;
+    }
+
+    /** @return true if it has stopped to let other tasks of the event loop run */
+    private boolean startTasks(RunTransaction open, int maxRunning) {
+        long turnEnd = System.nanoTime() + ProcessingRun.TURN_NANOS;
+        List<Backlog> withoutSlot = new ArrayList<>();
+        open.sealIfFull();
+        boolean isTurnOver = false;
+        while (!runnable.isEmpty()
+                && open.isOpen()
+                && !isTurnOver
+                && !end.future().isComplete()) {
+            if (running.size() >= maxRunning && running.stream().allMatch(call -> call.isAttached)) {
+                break;
+            }
+            Backlog backlog = runnable.iterator().next();
+            runnable.remove(backlog);
+            Task task = backlog.peek(open.admission);
+            if (task != null && running.size() >= maxRunning && !running.contains(task.call)) {
+                withoutSlot.add(backlog);
+            } else if (task != null) {
+                backlog.start();
+                runnable.add(backlog);
+                start(open, task);
+                isTurnOver = System.nanoTime() - turnEnd > 0;
+            }
+        }
+        runnable.addAll(withoutSlot);
+        return isTurnOver;
+    }
+
+    private void start(RunTransaction open, Task task) {
+        boolean isNew = task.call == null;
+        WorkCall call = task.call == null ? new WorkCall(task, records, this::sent) : task.call;
+        task.call = call;
+        call.isAttached = true;
+        running.add(call);
+        open.started.add(call);
+        if (isNew) {
+            Uni<?> cancellable = call.cancellable(work.apply(task.records, producer.sendingTo(call)));
+            records.run(task.records.get(0), cancellable, failure -> returned(call, failure));
+        } else {
+            write(call);
+        }
+    }
+
+    private void wake(Backlog backlog) {
+        needsTransaction = true;
+        if (!backlog.isEmpty()) {
+            runnable.add(backlog);
+        }
+        advance();
+    }
+
+    /** Checks the time limits, and the partitions that the group has taken away. */
+    private void tick() {
+        isTicking = false;
+        long now = System.nanoTime();
+        Duration timeout = plan.timeout() != null || pace == null ? plan.timeout() : pace.timeout();
+        for (WorkCall call : List.copyOf(running)) {
+            if (timeout != null && !call.isCancelled() && call.silentNanos(now) > timeout.toNanos()) {
+                failed(call, RecordWork.timedOut(timeout));
+            }
+        }
+        RunTransaction open = openTransaction();
+        for (Backlog backlog : List.copyOf(backlogs.values())) {
+            needsTransaction |= backlog.ledger.isRevoked();
+            if (backlog.ledger.isLost() && (open != null || transaction == null)) {
+                if (open != null && backlog.hasWritten()) {
+                    open.abort();
                 }
-            } finally {
-                isBeginning = false;
-            }
-            if (inWork == 0 && !isOver && outcome != null) {
-                outcome.complete(null);
+                drop(backlog);
             }
         }
-
-        /** Whether the next transaction may have it: there is no time for more, and no record behind it is in this one. */
-        private boolean isLeft(Item item) {
-            return count > 0
-                    && System.nanoTime() - enoughNanos > 0
-                    && item.record.offset() > begun.getOrDefault(item.record.topicPartition(), -1L);
-        }
-
-        private void attempt(OpenTransaction<L, W> open, Job<Object, Item> job) {
-            Item item = job.item();
-            if (item.lastStep != null) {
-                giveUp(open, job, item.lastStep);
-                return;
+        if (open != null && open.isOpen()) {
+            // After an abort, calls that wait for an earlier task may hold all slots. That task then gets an extra one.
+            if (running.size() >= plan.parallelism()
+                    && running.stream().allMatch(call -> !call.isAttached && call.isSending())) {
+                isAdvancing = true;
+                startTasks(open, running.size() + 1);
+                isAdvancing = false;
             }
-            OpenTransaction<L, W> mine = open.forOneRecord();
-            records.run(
-                    item.record,
-                    record -> work.apply(record, mine).onSubscription().invoke(running::add),
-                    failure -> {
-                        if (isOver || !open.turn().isOpen()) {
-                            return; // the work is done again
-                        }
-                        if (failure == null) {
-                            done(open, job);
-                        } else {
-                            failed(open, job, failure, mine.hasSent());
-                        }
-                    });
-        }
-
-        private void done(OpenTransaction<L, W> open, Job<Object, Item> job) {
-            Item item = job.item();
-            item.isDone = true;
-            open.turn().offsets().add(member, item.ledger, item.record.topicPartition(), item.record.offset());
-            inWork--;
-            lanes.done(job.lane());
-            begin(open);
-        }
-
-        /** @param hasSent whether something of the failed attempt is part of the transaction, which cannot be committed then */
-        private void failed(OpenTransaction<L, W> open, Job<Object, Item> job, Throwable failure, boolean hasSent) {
-            Item item = job.item();
-            Throwable refused = open.turn().failure();
-            if (refused != null && canPass(refused)) {
-                abort(refused);
-                return;
+            open.sealIfFull();
+            // An abort would restart chained work that is only slow, again and again.
+            boolean mayAbort = !hasChainedSends || running.stream().noneMatch(WorkCall::hasWritten);
+            if (open.admission.isSealed && !tryCommit(open) && open.isStalled() && mayAbort) {
+                open.abort();
             }
-            if (plan.onFailure().equals(OnFailure.UNSAID) && canPass(failure)) {
-                abort(failure);
-                return;
-            }
-            Step step = plan.onFailure().after(++item.attempts, !(failure instanceof RecordDeserializationException));
-            if (step instanceof Retry retry) {
-                boolean isSoon = System.nanoTime() + retry.pause().toNanos() - enoughNanos < 0;
-                if (isSoon && !hasSent) {
-                    records.after(retry, () -> {
-                        if (!isOver) {
-                            attempt(open, job);
-                        }
-                    });
-                } else {
-                    pause(item, retry);
-                    isPlanned = true;
-                    abort(failure);
+        }
+        advance();
+    }
+
+    private void stop() {
+        running.forEach(WorkCall::cancel);
+        if (transaction != null) {
+            transaction.abort(); // a commit that has started still needs its backlogs
+        } else {
+            List.copyOf(backlogs.values()).forEach(this::drop);
+        }
+    }
+
+    // Calls
+
+    private void sent(WorkCall call) {
+        hasChainedSends |= call.isChained();
+        if (call.isInvalid()) {
+            discardCall(call.task);
+            call.task.backlog.offerAgain(call.task);
+        } else {
+            write(call);
+        }
+        wake(call.task.backlog);
+    }
+
+    private void returned(WorkCall call, @Nullable Throwable failure) {
+        if (call.isCancelled()) {
+            return;
+        }
+        if (failure != null) {
+            failed(call, failure);
+            return;
+        }
+        call.returned();
+        if (pace != null) {
+            pace.callSucceeded(call.ageNanos(System.nanoTime()));
+        }
+        if (!call.isAttached) {
+            running.remove(call);
+        }
+        write(call);
+        wake(call.task.backlog);
+    }
+
+    /** Writes a call's outputs to the open transaction. A running call writes only if it waits, because a write delays the commit. */
+    private void write(WorkCall call) {
+        RunTransaction open = openTransaction();
+        if (open == null || !call.isAttached || !call.hasReturned() && !call.isSending()) {
+            return;
+        }
+        for (WorkCall.Output output : call.takeUnwritten()) {
+            call.task.backlog.wrote(call.task);
+            open.started.add(call);
+            open.writeStarted(output.sizeBytes);
+            producer.context()
+                    .runOnContext(there -> output.write.apply(open.turn).onComplete(result -> records.user()
+                            .runOnContext(back -> written(open, call, output, result))));
+        }
+        if (call.tryComplete()) {
+            running.remove(call);
+            open.started.remove(call);
+            open.progress();
+            call.task.backlog.done(call.task);
+        }
+    }
+
+    private void written(
+            RunTransaction open, WorkCall call, WorkCall.Output output, AsyncResult<RecordMetadata> result) {
+        open.writeEnded();
+        if (!open.isOpen()) {
+            return; // the next transaction writes it again
+        }
+        if (result.succeeded()) {
+            call.acknowledged(output, result.result());
+            write(call);
+            wake(call.task.backlog);
+        } else if (isRetriable(result.cause())
+                || result.cause() instanceof ProducerFencedException
+                || call.isGivenUp()) {
+            open.fail(result.cause());
+        } else {
+            failed(call, result.cause());
+        }
+    }
+
+    private void discardCall(Task task) {
+        WorkCall call = task.call;
+        task.call = null;
+        if (call != null) {
+            call.cancel();
+            running.remove(call);
+            if (transaction != null) {
+                transaction.started.remove(call);
+                if (call.hasWritten()) {
+                    transaction.abort();
                 }
-            } else if (step instanceof OnFailure.Stop) {
-                stop = failure;
-                abort(failure);
-            } else {
-                item.lastStep = step;
-                item.failure = failure;
-                if (hasSent) {
-                    isPlanned = true;
-                    abort(failure);
-                } else {
-                    giveUp(open, job, step);
-                }
             }
         }
+    }
 
-        /** With a dead letter, or without. */
-        private void giveUp(OpenTransaction<L, W> open, Job<Object, Item> job, Step step) {
-            Item item = job.item();
-            records.run(RecordWork.giveUp(step, item.record, item.failure, open::write), failure -> {
-                if (isOver || !open.turn().isOpen()) {
-                    return;
-                }
-                if (failure == null) {
-                    done(open, job);
-                } else {
-                    abort(failure);
-                }
+    /** Applies the failure rule. */
+    private void failed(WorkCall call, Throwable failure) {
+        Task task = call.task;
+        discardCall(task);
+        task.backlog.failed(task);
+        if (task.failures == null) {
+            task.failures = new OnFailure.History();
+        }
+        Step step = task.failures.add(onFailure, failure);
+        RawRecord first = task.records.get(0);
+        if (step instanceof OnFailure.Stop) {
+            end.tryFail(failure);
+        } else if (step instanceof Retry retry) {
+            records.failures().report(step, first, failure);
+            task.isPaused = true;
+            task.isSuspect |= pace != null && retry.pause().toNanos() > pace.fillNanos();
+            records.after(retry.pause(), () -> {
+                task.isPaused = false;
+                task.backlog.offerAgain(task);
+                wake(task.backlog);
             });
+        } else if (task.records.size() > 1) {
+            task.backlog.split(task);
+            task.backlog.offerAgain(task);
+        } else {
+            records.failures().report(step, first, failure);
+            WorkCall last = new WorkCall(task, records, this::sent);
+            last.giveUp(
+                    step instanceof OnFailure.DeadLetter letter
+                            ? RecordWork.letter(letter.topic(), first, failure)
+                            : null);
+            task.call = last;
+            task.backlog.offerAgain(task);
         }
+        wake(task.backlog);
+    }
 
-        private void abort(Throwable cause) {
-            isOver = true;
-            if (outcome != null) {
-                outcome.fail(cause);
+    // Transactions
+
+    private void beginTransaction() {
+        records.run(
+                producer.<Void>inTurn(turn -> Uni.createFrom().emitter(outcome -> begun(turn, outcome))), this::ended);
+    }
+
+    private void begun(Turn turn, UniEmitter<? super Void> outcome) {
+        if (pace == null) {
+            pace = new TransactionPace(turn.longest());
+        }
+        Backlog.Admission admission = new Backlog.Admission(
+                ++transactions, wasAborted, batchSize > 1 ? 1 : pace.laneDepth(), plan.parallelism());
+        transaction = new RunTransaction(turn, outcome, admission, pace);
+        needsTransaction = false;
+        runnable.addAll(backlogs.values());
+        List.copyOf(running).forEach(this::write);
+        advance();
+    }
+
+    private boolean tryCommit(RunTransaction open) {
+        boolean canCommit = open.isOpen() && backlogs.values().stream().allMatch(Backlog::canCommit);
+        if (canCommit) {
+            open.commit(member, backlogs.values());
+        }
+        return canCommit;
+    }
+
+    private void ended(@Nullable Throwable failure) {
+        RunTransaction ended = transaction;
+        transaction = null;
+        if (ended != null) {
+            ended.pace.transactionEnded(ended.ageNanos(), ended.admission.hasHitLaneDepth);
+            if (failure == null) {
+                committed(ended);
+            } else {
+                aborted(ended, failure);
             }
         }
+        if (failure == null
+                || ended != null && ended.isAbortPlanned()
+                || end.future().isComplete()) {
+            resume();
+        } else if (isRetriable(failure)) {
+            log.warn(
+                    "group {}: a transaction has failed and is repeated: {}",
+                    plan.membership().group(),
+                    failure.toString());
+            needsTransaction = true;
+            records.after(RETRY_PAUSE, this::resume);
+        } else {
+            end.tryFail(failure);
+        }
+    }
 
-        private void committed() {
-            int left = 0;
-            for (Item item : portion) {
-                if (item.isDone) {
-                    waiting.remove(item);
-                } else {
-                    item.ledger.giveUp();
-                    left++;
+    private void resume() {
+        isBusy = false;
+        arrived();
+    }
+
+    private void committed(RunTransaction ended) {
+        wasAborted = false;
+        needsTransaction |= ended.admission.isSealed || ended.admission.isRecovery;
+        for (Backlog backlog : List.copyOf(backlogs.values())) {
+            backlog.committed();
+            holdIfFull(backlog);
+            if (backlog.isEmpty()
+                    || backlog.ledger.isRevoked()
+                            && running.stream().noneMatch(call -> call.task.backlog.equals(backlog))) {
+                drop(backlog);
+            }
+        }
+    }
+
+    private void aborted(RunTransaction ended, Throwable cause) {
+        wasAborted = true;
+        needsTransaction = true;
+        long now = System.nanoTime();
+        List<WorkCall> timedOut = new ArrayList<>();
+        for (Backlog backlog : backlogs.values()) {
+            // If a task is called again, so are the later ones of its lane: they may depend on its effects.
+            Set<Object> repeatedLanes = new HashSet<>();
+            for (Task task : backlog.requeue()) {
+                WorkCall call = task.call;
+                task.isSuspect |=
+                        task.failures != null || call != null && call.silentNanos(now) > ended.pace.stallNanos() / 2;
+                if (call == null) {
+                    continue;
+                }
+                call.transactionAborted();
+                if (call.hasReturned()) {
+                    running.remove(call);
+                }
+                if (call.isInvalid()
+                        && cause instanceof TimeoutException
+                        && call.silentNanos(now) > 0
+                        && call.ageNanos(now) > ended.pace.timeout().toNanos() / 2) {
+                    timedOut.add(call);
+                } else if (call.isInvalid() || repeatedLanes.contains(task.lane) && !call.isGivenUp()) {
+                    repeatedLanes.add(task.lane);
+                    discardCall(task);
                 }
             }
-            if (left == 0 && portion.size() == size) {
-                size = Math.min(MOST, 2 * size);
-            }
-            isWorking = false;
-            goOn();
         }
-
-        private void aborted(Throwable cause) {
-            running.forEach(UniSubscription::cancel);
-            for (Item item : portion) {
-                item.isDone = false;
-                item.ledger.giveUp();
-            }
-            size = Math.max(1, Math.min(size, count) / 2);
-            if (stop != null || !isPlanned && !canPass(cause)) {
-                end.tryFail(stop == null ? cause : stop);
-            } else if (isPlanned) {
-                isWorking = false;
-                goOn();
-            } else {
-                log.warn("a transaction with {} records is done again: {}", count, cause.toString());
-                records.after(AGAIN, () -> {
-                    isWorking = false;
-                    goOn();
-                });
-            }
-        }
+        timedOut.forEach(call -> failed(call, RecordWork.timedOut(ended.pace.timeout())));
     }
 }

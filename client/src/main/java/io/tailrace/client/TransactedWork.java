@@ -35,7 +35,7 @@ final class TransactedWork {
                             .onItem()
                             .call(() -> bridge.uni(caller, () -> transactor.commit(mine)))
                             .onFailure()
-                            .call(cause -> bridge.uni(caller, () -> transactor.abort(mine, cause)));
+                            .recoverWithUni(cause -> bridge.uni(caller, () -> transactor.fail(mine, cause)));
                 })
                 .onCancellation()
                 .invoke(() -> bridge.own().runOnContext(go -> cancel()));

@@ -9,11 +9,15 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidPidMappingException;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -22,6 +26,8 @@ import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -40,6 +46,12 @@ final class TransactionSession implements Identities {
     private static final int ADD_OFFSETS_VERSION = 3;
     private static final int END_VERSION = 4;
     private static final Duration OFFSETS = Duration.ofSeconds(10);
+    private static final int DESCRIBE_VERSION = 0;
+    private static final Set<String> ABORTED_STATES = Set.of("PrepareAbort", "CompleteAbort");
+
+    /** A rival that has aborted this producer's transaction asks again for its epoch within this time. */
+    private static final Duration RIVAL_RETRY = Duration.ofMillis(1_500);
+
     private static final Identity NOBODY = new Identity(-1, (short) -1);
 
     private final Vertx vertx;
@@ -51,6 +63,9 @@ final class TransactionSession implements Identities {
     private @Nullable Identity last;
     private @Nullable ProducerFencedException fenced;
     private @Nullable Throwable lost;
+
+    /** True if the coordinator may have a transaction of the last identity that this producer has not ended. */
+    private boolean mayBeOpen;
 
     /** Part of the open transaction, or about to be. */
     private final Map<TopicPartition, Promise<Identity>> added = new HashMap<>();
@@ -94,10 +109,72 @@ final class TransactionSession implements Identities {
         return begin(known)
                 .recover(failure ->
                         failure instanceof UnsupportedVersionException ? begin(NOBODY) : Future.failedFuture(failure))
+                .recover(failure ->
+                        isStale(failure) && isShared ? resumeAfterExpiry(known) : Future.failedFuture(failure))
                 .map(answer -> {
+                    mayBeOpen = false;
                     last = new Identity(answer.producerId(), answer.producerEpoch());
                     return last;
                 });
+    }
+
+    /**
+     * Brokers raise the epoch when they abort an expired transaction, and then reject the producer as if it had a rival. The coordinator's
+     * state shows the difference: after an expiry it has the next epoch and an aborted transaction, while a rival has a later epoch or
+     * another state. The new request names that epoch, so it fails if a rival starts meanwhile.
+     */
+    private Future<InitProducerIdResponseData> resumeAfterExpiry(Identity known) {
+        Identity next = new Identity(known.producerId(), (short) (known.epoch() + 1));
+        Future<Boolean> hasExpired = mayBeOpen ? isAbortedWith(next) : Future.succeededFuture(false);
+        return hasExpired
+                .compose(expired -> expired ? begin(next) : Future.failedFuture(Errors.PRODUCER_FENCED.exception()))
+                .recover(failure -> {
+                    if (isStale(failure) || failure instanceof UnsupportedVersionException) {
+                        fenced = new ProducerFencedException(
+                                "another producer has begun with the transactional id " + id);
+                        return Future.failedFuture(fenced);
+                    }
+                    return Future.failedFuture(failure);
+                });
+    }
+
+    private Future<Boolean> isAbortedWith(Identity expected) {
+        Promise<Void> pause = Promise.promise();
+        vertx.setTimer(RIVAL_RETRY.toMillis(), due -> pause.complete());
+        return pause.future()
+                .compose(over -> this.<DescribeTransactionsResponseData>ask(
+                        new DescribeTransactionsRequestData().setTransactionalIds(List.of(id)),
+                        DESCRIBE_VERSION,
+                        response -> response.transactionStates().get(0).errorCode()))
+                .map(response -> response.transactionStates().get(0))
+                .map(state -> expected.equals(new Identity(state.producerId(), state.producerEpoch()))
+                        && ABORTED_STATES.contains(state.transactionState()));
+    }
+
+    /** Returns true if a broker has rejected the producer's id or epoch. */
+    private static boolean isStale(Throwable failure) {
+        return failure instanceof ProducerFencedException
+                || failure instanceof InvalidProducerEpochException
+                || failure instanceof InvalidPidMappingException;
+    }
+
+    /**
+     * Translates a broker's rejection of a transaction. It does not show whether the transaction has expired or a rival has started, so
+     * the failure is abortable until the abort finds a rival.
+     */
+    Throwable abortable(Throwable failure) {
+        if (fenced == null && (isStale(failure) || failure instanceof InvalidTxnStateException)) {
+            return new TransactionAbortableException(
+                    "the broker has aborted the transaction: it took more than " + timeout.toMillis() + " ms", failure);
+        }
+        return failure;
+    }
+
+    /** Returns the failure to report after an abort. */
+    Throwable afterAbort(Throwable failure) {
+        return fenced != null && (failure instanceof TransactionAbortableException || isStale(failure))
+                ? fenced
+                : failure;
     }
 
     private Future<InitProducerIdResponseData> begin(Identity known) {
@@ -217,14 +294,15 @@ final class TransactionSession implements Identities {
     }
 
     private Future<EndTxnResponseData> end(boolean isCommitted) {
-        return ready().compose(mine -> ask(
-                new EndTxnRequestData()
-                        .setTransactionalId(id)
-                        .setProducerId(mine.producerId())
-                        .setProducerEpoch(mine.epoch())
-                        .setCommitted(isCommitted),
-                END_VERSION,
-                EndTxnResponseData::errorCode));
+        return ready().compose(mine -> this.<EndTxnResponseData>ask(
+                        new EndTxnRequestData()
+                                .setTransactionalId(id)
+                                .setProducerId(mine.producerId())
+                                .setProducerEpoch(mine.epoch())
+                                .setCommitted(isCommitted),
+                        END_VERSION,
+                        EndTxnResponseData::errorCode))
+                .onSuccess(ended -> mayBeOpen = false);
     }
 
     /**
@@ -258,29 +336,19 @@ final class TransactionSession implements Identities {
     }
 
     private <R extends ApiMessage> Future<R> ask(ApiMessage request, int version, ToIntFunction<R> errorCode) {
+        boolean opens =
+                request instanceof AddPartitionsToTxnRequestData || request instanceof AddOffsetsToTxnRequestData;
         return brokers.patiently(() -> brokers.transactionCoordinator(id)
-                .compose(connection -> connection.<R>ask(request, version))
+                .compose(connection -> connection.<R>ask(request, version).onFailure(unknown -> mayBeOpen |= opens))
                 .compose(answer -> {
                     Errors error = Errors.forCode((short) errorCode.applyAsInt(answer));
-                    return error == Errors.NONE ? Future.succeededFuture(answer) : Future.failedFuture(refusal(error));
+                    mayBeOpen |= opens && error == Errors.NONE;
+                    if (error == Errors.NOT_COORDINATOR || error == Errors.COORDINATOR_NOT_AVAILABLE) {
+                        brokers.forgetTransactionCoordinator(id);
+                    }
+                    return error == Errors.NONE
+                            ? Future.succeededFuture(answer)
+                            : Future.failedFuture(error.exception());
                 }));
-    }
-
-    private Throwable refusal(Errors error) {
-        return switch (error) {
-            case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE -> {
-                brokers.forgetTransactionCoordinator(id);
-                yield error.exception();
-            }
-            case PRODUCER_FENCED, INVALID_PRODUCER_EPOCH -> {
-                if (isShared) {
-                    fenced = new ProducerFencedException("another producer has begun with the transactional id " + id);
-                    yield fenced;
-                }
-                yield new TransactionAbortableException(
-                        "the broker has aborted the transaction: it took more than " + timeout.toMillis() + " ms");
-            }
-            default -> error.exception();
-        };
     }
 }

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -29,6 +30,7 @@ final class Transactor implements Lifecycle.Part {
     final class Turn {
 
         private final TransactedOffsets offsets = new TransactedOffsets();
+        private final Deque<Map.Entry<Outgoing, Promise<Void>>> waitingForRoom = new ArrayDeque<>();
         private final Promise<Void> overdue = Promise.promise();
         private final long timer = vertx.setTimer(
                 longest.toMillis(),
@@ -66,7 +68,30 @@ final class Transactor implements Lifecycle.Part {
         Future<RecordMetadata> write(Outgoing record) {
             return phase != Phase.OPEN
                     ? Future.failedFuture(new IllegalStateException("the transaction has ended"))
-                    : writer.writeOne(record).onFailure(cause -> failure = failure == null ? cause : failure);
+                    : writer.writeOne(record)
+                            .recover(cause -> Future.failedFuture(session.abortable(cause)))
+                            .onFailure(cause -> failure = failure == null ? cause : failure);
+        }
+
+        /** Like {@link #write}, but waits while the writer's buffer is full. Records keep their order. */
+        Future<RecordMetadata> writeWhenThereIsRoom(Outgoing record) {
+            Promise<Void> room = Promise.promise();
+            Future<RecordMetadata> written = room.future().compose(free -> write(record));
+            waitingForRoom.add(Map.entry(record, room));
+            if (waitingForRoom.size() == 1) {
+                writeWaiting();
+            }
+            return written;
+        }
+
+        private void writeWaiting() {
+            while (!waitingForRoom.isEmpty()) {
+                if (isOpen() && !writer.hasRoomFor(waitingForRoom.element().getKey())) {
+                    writer.whenThereIsRoom(this::writeWaiting);
+                    return;
+                }
+                waitingForRoom.remove().getValue().complete();
+            }
         }
     }
 
@@ -128,6 +153,7 @@ final class Transactor implements Lifecycle.Part {
                 .compose(written -> turn.failure != null ? Future.failedFuture(turn.failure) : Future.succeededFuture())
                 .compose(written -> turn.offsets.commit(session))
                 .compose(prepared -> session.commit().onFailure(unknown -> turn.offsets.doubt()))
+                .recover(failure -> Future.failedFuture(session.abortable(failure)))
                 .onSuccess(committed -> {
                     turn.offsets.committed();
                     writer.identifyAgain();
@@ -154,6 +180,11 @@ final class Transactor implements Lifecycle.Part {
                     return Future.succeededFuture();
                 })
                 .onComplete(done -> over(turn));
+    }
+
+    /** Aborts the transaction, and fails with the cause, or with a {@code ProducerFencedException} if the abort finds a rival. */
+    <T> Future<T> fail(Turn turn, Throwable cause) {
+        return abort(turn, cause).compose(aborted -> Future.failedFuture(session.afterAbort(cause)));
     }
 
     private void over(Turn turn) {

@@ -27,6 +27,9 @@ import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResult;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -64,6 +67,7 @@ final class TransactionAnswers {
         apis.add(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, this::addOffsets);
         apis.add(ApiKeys.END_TXN, 0, 4, this::end);
         apis.add(ApiKeys.TXN_OFFSET_COMMIT, 3, 4, this::commitOffsets);
+        apis.add(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, this::describe);
         takeEnding();
     }
 
@@ -167,6 +171,31 @@ final class TransactionAnswers {
                 Ended::error,
                 refused -> refused);
         return new EndTxnResponseData().setErrorCode(error.code());
+    }
+
+    private DescribeTransactionsResponseData describe(Caller caller, DescribeTransactionsRequestData request)
+            throws InterruptedException {
+        DescribeTransactionsResponseData response = new DescribeTransactionsResponseData();
+        for (String id : request.transactionalIds()) {
+            TransactionState state = coordinator.ask(
+                    new TransactionRequest.Describe(id),
+                    TransactionAnswer.Found.class,
+                    found -> found.transactions().isEmpty()
+                            ? new TransactionState().setErrorCode(Errors.TRANSACTIONAL_ID_NOT_FOUND.code())
+                            : state(found.transactions().get(0)),
+                    error -> new TransactionState().setErrorCode(error.code()));
+            response.transactionStates().add(state.setTransactionalId(id));
+        }
+        return response;
+    }
+
+    private static TransactionState state(Transaction transaction) {
+        return new TransactionState()
+                .setProducerId(transaction.producerId())
+                .setProducerEpoch(transaction.producerEpoch())
+                .setTransactionState(transaction.status().protocolName())
+                .setTransactionTimeoutMs(transaction.timeoutMs())
+                .setTransactionStartTimeMs(transaction.startMs());
     }
 
     /** Waits for transactions that end, writes their markers, and begins again. */

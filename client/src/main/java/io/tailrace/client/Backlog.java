@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The uncommitted records of one partition in a {@link TransactedRun}, and the order in which they may start. Pure.
+ *
+ * <p>A task is <i>pending</i>, then <i>admitted</i> to its lane, and <i>finished</i> when it and all earlier tasks are done. A group has one
+ * offset for each partition, so a transaction can commit only finished tasks. Admission is in offset order, and limits how far work runs
+ * ahead of an unfinished task.
+ */
+final class Backlog {
+
+    private static final int MAX_RECORDS = 4_096;
+    private static final int MAX_BYTES = 1 << 20;
+
+    /** One record, or one batch of consecutive records. */
+    static final class Task {
+
+        final Backlog backlog;
+        final Object lane;
+
+        /** The number of the last transaction before the task arrived. It joins only later ones, so that each transaction has an end. */
+        final long arrivedAfter;
+
+        List<RawRecord> records;
+        OnFailure.@Nullable History failures;
+
+        /** The running call, or the one that has a result. */
+        @Nullable
+        WorkCall call;
+
+        /** True while the task waits for its retry. */
+        boolean isPaused;
+
+        /** True if the task may not finish soon. Until it has a result, no later task of the partition is admitted. */
+        boolean isSuspect;
+
+        private boolean isBegun;
+        private boolean isDone;
+
+        Task(Backlog backlog, List<RawRecord> records, Object lane, long arrivedAfter) {
+            this.backlog = backlog;
+            this.records = records;
+            this.lane = lane;
+            this.arrivedAfter = arrivedAfter;
+        }
+
+        long offset() {
+            return records.get(0).offset();
+        }
+
+        boolean hasResult() {
+            return call != null && call.hasReturned();
+        }
+
+        private boolean blocks() {
+            return isSuspect && !hasResult();
+        }
+    }
+
+    /** The tasks that the open transaction accepts. */
+    static final class Admission {
+
+        final long transaction;
+
+        /** True for the transaction after an abort. It leaves out suspect tasks, so that they cannot abort every transaction. */
+        final boolean isRecovery;
+
+        final int maxLaneDepth;
+        final int maxFailing;
+
+        /** True if the transaction accepts only the tasks that it needs in order to commit. */
+        boolean isSealed;
+
+        boolean hasHitLaneDepth;
+
+        Admission(long transaction, boolean isRecovery, int maxLaneDepth, int maxFailing) {
+            this.transaction = transaction;
+            this.isRecovery = isRecovery;
+            this.maxLaneDepth = maxLaneDepth;
+            this.maxFailing = maxFailing;
+        }
+    }
+
+    final TopicPartition partition;
+    final AckLedger ledger;
+
+    /** True while the member does not read the partition, because this backlog is full. */
+    boolean isHeld;
+
+    private final Deque<Task> pending = new ArrayDeque<>();
+    private final Deque<Task> admitted = new ArrayDeque<>();
+    private final List<Task> finished = new ArrayList<>();
+    private final Map<Object, Deque<Task>> lanes = new HashMap<>();
+    private final Queue<Task> ready = new PriorityQueue<>(Comparator.comparingLong(Task::offset));
+
+    /** The admitted tasks that have failed or are suspect, until they are done. */
+    private final Set<Task> failing = new HashSet<>();
+
+    /** The offset of the last task that has written to the open transaction. */
+    private long lastWritten = -1;
+
+    private int records;
+    private long bytes;
+
+    Backlog(TopicPartition partition, AckLedger ledger) {
+        this.partition = partition;
+        this.ledger = ledger;
+    }
+
+    void add(Task task) {
+        pending.add(task);
+        count(task, 1);
+    }
+
+    private void count(Task task, int sign) {
+        records += sign * task.records.size();
+        for (RawRecord record : task.records) {
+            bytes += (long) sign * record.sizeBytes();
+        }
+    }
+
+    boolean isEmpty() {
+        return records == 0;
+    }
+
+    boolean isFull() {
+        return records >= MAX_RECORDS || bytes >= MAX_BYTES;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /** Returns the task to start next, without removing it; null if there is none. */
+    @Nullable
+    Task peek(Admission admission) {
+        boolean hasMore = !admission.isSealed;
+        while (hasMore && ready.isEmpty()) {
+            hasMore = admit(admission);
+        }
+        Task task = ready.peek();
+        if (task == null || task.offset() <= lastWritten) {
+            return task;
+        }
+        return admission.isSealed || task.call == null && ledger.isRevoked() ? null : task;
+    }
+
+    /** Removes the task that {@link #peek} has returned. */
+    void start() {
+        ready.remove();
+    }
+
+    private boolean admit(Admission admission) {
+        Task task = pending.peek();
+        if (task == null
+                || task.arrivedAfter >= admission.transaction
+                || admission.isRecovery && task.blocks()
+                || failing.size() >= admission.maxFailing
+                || !failing.isEmpty() && failing.stream().anyMatch(Task::blocks)) {
+            return false;
+        }
+        Deque<Task> lane = lanes.get(task.lane);
+        if (lane != null && lane.size() >= admission.maxLaneDepth) {
+            admission.hasHitLaneDepth = true;
+            return false;
+        }
+        if (!task.isBegun && !ledger.begin(task.records.size())) {
+            return false;
+        }
+        task.isBegun = true;
+        admitted.add(pending.remove());
+        lanes.computeIfAbsent(task.lane, first -> new ArrayDeque<>(2)).add(task);
+        if (task.isSuspect) {
+            failing.add(task);
+        }
+        if (lane == null && !task.isPaused) {
+            ready.add(task);
+        }
+        return true;
+    }
+
+    /** Makes a task ready for a new call. A pending task becomes ready when it is admitted. */
+    void offerAgain(Task task) {
+        if (isFirstInLane(task) && !ready.contains(task)) {
+            ready.add(task);
+        }
+    }
+
+    private boolean isFirstInLane(Task task) {
+        Deque<Task> lane = lanes.get(task.lane);
+        return lane != null && task.equals(lane.peek());
+    }
+
+    void failed(Task task) {
+        ready.remove(task);
+        if (isFirstInLane(task)) {
+            failing.add(task);
+        }
+    }
+
+    /** Replaces a batch by one task for each record. Batches have a lane depth of 1, so no later task is admitted. */
+    void split(Task batch) {
+        List<Task> others = new ArrayList<>();
+        for (RawRecord record : batch.records.subList(1, batch.records.size())) {
+            Task single = new Task(this, List.of(record), batch.lane, batch.arrivedAfter);
+            single.failures = batch.failures == null ? null : batch.failures.copy();
+            single.isBegun = true;
+            others.add(single);
+        }
+        batch.records = List.of(batch.records.get(0));
+        List<Task> all = new ArrayList<>(pending);
+        all.addAll(all.indexOf(batch) + 1, others);
+        pending.clear();
+        pending.addAll(all);
+    }
+
+    void wrote(Task task) {
+        lastWritten = Math.max(lastWritten, task.offset());
+    }
+
+    /** Notes that the task has its result, and that the open transaction has all its writes. */
+    void done(Task task) {
+        task.isDone = true;
+        failing.remove(task);
+        Deque<Task> lane = Objects.requireNonNull(lanes.get(task.lane));
+        lane.remove();
+        if (lane.isEmpty()) {
+            lanes.remove(task.lane);
+        } else if (!lane.element().isPaused) {
+            ready.add(lane.element());
+        }
+        while (!admitted.isEmpty() && admitted.element().isDone) {
+            finished.add(admitted.remove());
+        }
+    }
+
+    boolean hasWritten() {
+        return lastWritten >= 0;
+    }
+
+    /** Returns true if only finished tasks have written to the open transaction. */
+    boolean canCommit() {
+        return admitted.isEmpty() || admitted.element().offset() > lastWritten;
+    }
+
+    List<Task> finished() {
+        return finished;
+    }
+
+    /** Removes the finished tasks, which a transaction has committed. */
+    void committed() {
+        finished.forEach(task -> count(task, -1));
+        finished.clear();
+        lastWritten = -1;
+    }
+
+    /** Makes all tasks pending again after an abort, and returns them in order. */
+    Collection<Task> requeue() {
+        admitted.descendingIterator().forEachRemaining(pending::addFirst);
+        for (int i = finished.size() - 1; i >= 0; i--) {
+            pending.addFirst(finished.get(i));
+        }
+        pending.forEach(task -> task.isDone = false);
+        admitted.clear();
+        finished.clear();
+        lanes.clear();
+        ready.clear();
+        failing.clear();
+        lastWritten = -1;
+        return pending;
+    }
+
+    /** Leaves all tasks to the partition's next owner. */
+    void abandon() {
+        for (Task task : requeue()) {
+            if (task.isBegun) {
+                task.records.forEach(record -> ledger.giveUp());
+            }
+        }
+        pending.clear();
+        records = 0;
+        bytes = 0;
+    }
+}

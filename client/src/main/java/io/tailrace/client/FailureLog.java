@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client;
+
+import io.tailrace.client.OnFailure.Step;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs and counts the retries, dead letters and skipped records of one processing. It runs only on the user's context. */
+final class FailureLog {
+
+    /** Counts the steps of failure rules, for {@link ClientMeters}. */
+    interface Listener {
+        void onStep(Step step, String group, String topic);
+    }
+
+    /** The logger's name is part of applications' log settings. */
+    private static final Logger log = LoggerFactory.getLogger(RecordWork.class);
+
+    /** An outage fails every record, so most retries are only counted. */
+    private static final long RETRY_LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final String group;
+    private final List<Listener> listeners;
+    private long nextRetryLineNanos = System.nanoTime();
+    private long unloggedRetries;
+
+    FailureLog(String group, List<Listener> listeners) {
+        this.group = group;
+        this.listeners = listeners;
+    }
+
+    void report(Step step, RawRecord record, Throwable failure) {
+        listeners.forEach(listener -> listener.onStep(step, group, record.topic()));
+        if (step instanceof OnFailure.Retry retry) {
+            logRetry(retry, record, failure);
+        } else if (step instanceof OnFailure.DeadLetter letter) {
+            log.warn(
+                    "group {}: offset {} of {} goes to the dead letter topic {}: {}",
+                    group,
+                    record.offset(),
+                    record.topicPartition(),
+                    letter.topic(),
+                    failure.toString());
+        } else if (step instanceof OnFailure.Skip) {
+            log.warn("offset {} of {} is skipped", record.offset(), record.topicPartition(), failure);
+        }
+    }
+
+    private void logRetry(OnFailure.Retry retry, RawRecord record, Throwable failure) {
+        long now = System.nanoTime();
+        if (now - nextRetryLineNanos < 0) {
+            unloggedRetries++;
+            return;
+        }
+        log.warn(
+                "group {}: offset {} of {} has failed and is retried in {} ms{}: {}",
+                group,
+                record.offset(),
+                record.topicPartition(),
+                retry.pause().toMillis(),
+                unloggedRetries == 0 ? "" : " (" + unloggedRetries + " more retries since the last line)",
+                failure.toString());
+        unloggedRetries = 0;
+        nextRetryLineNanos = now + RETRY_LINE_INTERVAL_NANOS;
+    }
+}

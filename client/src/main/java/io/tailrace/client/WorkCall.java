@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client;
+
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.subscription.Cancellable;
+import io.smallrye.mutiny.subscription.UniEmitter;
+import io.tailrace.client.Transactor.Turn;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of the user's work in a {@link TransactedRun}. It keeps the records that the work sends, so that a later transaction can write
+ * them again after an abort. The methods of {@link OpenTransaction.Target} are safe from any thread; all others run on the user's context.
+ */
+final class WorkCall implements OpenTransaction.Target {
+
+    /** A record to write, or offsets to add. */
+    static final class Output {
+
+        final Function<Turn, Future<RecordMetadata>> write;
+        final int sizeBytes;
+
+        /** Completes the user's {@code send}; null after that. */
+        private @Nullable BiConsumer<@Nullable RecordMetadata, @Nullable Throwable> sender;
+
+        private boolean isAnswered;
+
+        private Output(Function<Turn, Future<RecordMetadata>> write, int sizeBytes) {
+            this.write = write;
+            this.sizeBytes = sizeBytes;
+        }
+
+        private static Output of(Outgoing record) {
+            return new Output(turn -> turn.writeWhenThereIsRoom(record.copy()), record.sizeBytes);
+        }
+    }
+
+    final Backlog.Task task;
+
+    /** True if the call has its place in its lane, so that it may write. An abort detaches all calls. */
+    boolean isAttached;
+
+    private final RecordWork<?, ?> records;
+    private final Consumer<WorkCall> onOutput;
+    private final List<Output> outputs = new ArrayList<>(1);
+
+    /** Counts sends on the sender's thread, because the work may return before a send has reached the user's context. */
+    private final AtomicInteger submitted = new AtomicInteger();
+
+    private final long startNanos = System.nanoTime();
+    private long progressNanos = startNanos;
+    private int written;
+    private int acknowledged;
+    private int answered;
+    private boolean hasReturned;
+    private boolean isGivenUp;
+    private boolean isStale;
+    private boolean isChained;
+    private volatile boolean hasOffset;
+    private volatile boolean isCancelled;
+    private volatile @Nullable UniEmitter<? super Void> result;
+
+    /** @param onOutput called after the work has added an output */
+    WorkCall(Backlog.Task task, RecordWork<?, ?> records, Consumer<WorkCall> onOutput) {
+        this.task = task;
+        this.records = records;
+        this.onOutput = onOutput;
+    }
+
+    /** Returns work that {@link #cancel} ends. */
+    Uni<?> cancellable(Uni<?> work) {
+        return Uni.createFrom().<Void>emitter(emitter -> {
+            result = emitter;
+            if (isCancelled) {
+                emitter.fail(new CancellationException("the work was cancelled"));
+            } else {
+                Cancellable running = work.subscribe().with(done -> emitter.complete(null), emitter::fail);
+                emitter.onTermination(running::cancel);
+            }
+        });
+    }
+
+    void cancel() {
+        isCancelled = true;
+        UniEmitter<? super Void> running = result;
+        if (running != null && !hasReturned) {
+            running.fail(new CancellationException("the work was cancelled"));
+        }
+        outputs.forEach(WorkCall::reject);
+    }
+
+    boolean isCancelled() {
+        return isCancelled;
+    }
+
+    void returned() {
+        hasReturned = true;
+        result = null;
+    }
+
+    boolean hasReturned() {
+        return hasReturned;
+    }
+
+    /** Makes this the result of a failure rule: a dead letter, or nothing for a skipped record. */
+    void giveUp(@Nullable Outgoing letter) {
+        if (letter != null) {
+            submitted.incrementAndGet();
+            outputs.add(Output.of(letter));
+        }
+        isGivenUp = true;
+        hasReturned = true;
+    }
+
+    boolean isGivenUp() {
+        return isGivenUp;
+    }
+
+    @Override
+    public Uni<RecordMetadata> write(Outgoing record) {
+        return Uni.createFrom().emitter(emitter -> {
+            Context caller = records.bridge().caller();
+            Output output = Output.of(record);
+            output.sender = (metadata, failure) -> caller.runOnContext(back -> {
+                if (failure == null) {
+                    emitter.complete(metadata);
+                } else {
+                    emitter.fail(failure);
+                }
+            });
+            submit(output, hasOffset);
+        });
+    }
+
+    @Override
+    public void addOffsets(Consumer<TransactedOffsets> add) {
+        // Other members' offsets may be invalid after an abort, so they are never added again.
+        submit(
+                new Output(
+                        turn -> {
+                            add.accept(turn.offsets());
+                            return Future.succeededFuture();
+                        },
+                        0),
+                true);
+    }
+
+    private void submit(Output output, boolean dependsOnTransaction) {
+        boolean isLate = submitted.getAndUpdate(count -> count < 0 ? count : count + 1) < 0;
+        records.user().runOnContext(here -> {
+            if (isLate || isCancelled) {
+                reject(output);
+                return;
+            }
+            isChained |= dependsOnTransaction;
+            outputs.add(output);
+            onOutput.accept(this);
+        });
+    }
+
+    private static void reject(Output output) {
+        if (output.sender != null) {
+            output.sender.accept(null, new IllegalStateException("the work on this record has ended"));
+            output.sender = null;
+        }
+    }
+
+    /** Returns the outputs that the open transaction does not have yet, and counts them as written. */
+    List<Output> takeUnwritten() {
+        List<Output> unwritten = List.copyOf(outputs.subList(written, outputs.size()));
+        written = outputs.size();
+        return unwritten;
+    }
+
+    void acknowledged(Output output, @Nullable RecordMetadata metadata) {
+        acknowledged++;
+        progressNanos = System.nanoTime();
+        hasOffset = true;
+        if (output.sender != null) {
+            output.sender.accept(metadata, null);
+            output.sender = null;
+        }
+        if (!output.isAnswered) {
+            output.isAnswered = true;
+            answered++;
+        }
+    }
+
+    /** Returns true if the call has returned and all its outputs are in the open transaction. It then accepts no further sends. */
+    boolean tryComplete() {
+        return hasReturned
+                && acknowledged == outputs.size()
+                && (submitted.compareAndSet(acknowledged, -1) || submitted.get() < 0);
+    }
+
+    boolean hasWritten() {
+        return written > 0;
+    }
+
+    /** Returns true while a send waits for a transaction or for a broker. */
+    boolean isSending() {
+        return answered < outputs.size();
+    }
+
+    /** Returns true if the work has sent a record after it got the offset of another, which the later record may contain. */
+    boolean isChained() {
+        return isChained;
+    }
+
+    /** Returns true if an output may contain an offset from an aborted transaction. */
+    boolean isInvalid() {
+        return isChained && isStale;
+    }
+
+    void transactionAborted() {
+        isStale |= hasOffset || isChained;
+        isAttached = false;
+        written = 0;
+        acknowledged = 0;
+    }
+
+    long ageNanos(long now) {
+        return now - startNanos;
+    }
+
+    /** Returns how long the work has run since its start or its last send. Waiting for a broker does not count. */
+    long silentNanos(long now) {
+        return hasReturned || isSending() ? 0 : now - progressNanos;
+    }
+}
