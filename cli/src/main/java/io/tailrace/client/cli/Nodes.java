@@ -10,6 +10,7 @@ import io.tailrace.client.cli.words.Verb;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -65,6 +66,15 @@ final class Nodes {
             });
             return CommandOutput.print(call, table);
         }
+    }
+
+    /** Returns the ids of all registered nodes in order, also of those that are down. */
+    static List<Integer> ids(Cluster cluster) {
+        return Stream.concat(
+                        cluster.nodes().stream(), registered(cluster).stream().map(DescribeClusterBroker::brokerId))
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     /** All nodes of the cluster, also those that are down; none if the broker is too old to list these. */

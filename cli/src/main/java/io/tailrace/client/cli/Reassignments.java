@@ -7,6 +7,7 @@ import io.tailrace.client.cli.wire.CommandException;
 import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData.ListPartitionReassignmentsTopics;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
 import org.jspecify.annotations.Nullable;
@@ -139,25 +141,37 @@ final class Reassignments {
     private static int cancel(TypedCommand call) {
         try (Cluster cluster = Server.cluster(call)) {
             Map<TopicPartition, @Nullable List<Integer>> moves = new TreeMap<>(Groups.BY_NAME);
-            List<TopicPartition> named = GroupChanges.partitions(cluster, call.words());
-            cluster.any(
-                            new ListPartitionReassignmentsRequestData()
-                                    .setTopics(null)
-                                    .setTimeoutMs(TIMEOUT_MS),
-                            new ListPartitionReassignmentsResponseData())
-                    .topics()
-                    .forEach(topic -> topic.partitions().forEach(partition -> {
-                        TopicPartition it = new TopicPartition(topic.name(), partition.partitionIndex());
-                        if (named.contains(it)) {
-                            moves.put(it, null);
-                        }
-                    }));
+            moving(cluster, GroupChanges.partitions(cluster, call.words())).forEach(it -> moves.put(it, null));
             if (moves.isEmpty()) {
                 throw new CommandException("nothing of " + String.join(", ", call.words()) + " moves");
             }
             alter(cluster, moves);
-            return CommandOutput.say(call, TopicEdits.count(moves.size(), "partition") + " left where they were");
+            int returning = moving(cluster, moves.keySet()).size();
+            String left = TopicEdits.count(moves.size() - returning, "partition") + " left where they were";
+            return CommandOutput.say(
+                    call,
+                    returning == 0
+                            ? left
+                            : left + "; " + returning
+                                    + " must move back, because too few of the earlier replicas are in"
+                                    + " sync. If their nodes are gone, name others with tailrace reassignments start");
         }
+    }
+
+    /** Returns those of the partitions that move. Asked by name, a controller also lists the moves that it began by itself. */
+    private static List<TopicPartition> moving(Cluster cluster, Collection<TopicPartition> partitions) {
+        List<ListPartitionReassignmentsTopics> topics = new ArrayList<>();
+        Offsets.byTopic(partitions)
+                .forEach((topic, numbers) -> topics.add(
+                        new ListPartitionReassignmentsTopics().setName(topic).setPartitionIndexes(numbers)));
+        ListPartitionReassignmentsResponseData response = cluster.any(
+                new ListPartitionReassignmentsRequestData().setTopics(topics).setTimeoutMs(TIMEOUT_MS),
+                new ListPartitionReassignmentsResponseData());
+        CommandException.check("reassignments", response.errorCode(), response.errorMessage());
+        return response.topics().stream()
+                .flatMap(topic ->
+                        topic.partitions().stream().map(it -> new TopicPartition(topic.name(), it.partitionIndex())))
+                .toList();
     }
 
     private static void alter(Cluster cluster, Map<TopicPartition, @Nullable List<Integer>> moves) {

@@ -71,7 +71,7 @@ final class Scale {
                             .map(word -> (int) TypedCommand.number("a node", word))
                             .collect(Collectors.toCollection(TreeSet::new));
                     try (Cluster cluster = Server.cluster(call)) {
-                        List<Integer> nodes = cluster.nodes();
+                        List<Integer> nodes = Nodes.ids(cluster);
                         leaving.stream()
                                 .filter(it -> !nodes.contains(it))
                                 .findFirst()
@@ -90,8 +90,7 @@ final class Scale {
             throw new MisuseException("a cluster has at least one node");
         }
         try (Cluster cluster = Server.cluster(call)) {
-            Map<Integer, String> states = new TreeMap<>();
-            cluster.nodes().forEach(node -> states.put(node, state(cluster, node)));
+            Map<Integer, String> states = Retry.with(PATIENCE_MS, () -> states(cluster));
             states.values().removeIf(STATELESS::equals);
             List<Integer> nodes = List.copyOf(states.keySet());
             int staying = (int) Math.min(wanted, nodes.size());
@@ -111,6 +110,14 @@ final class Scale {
         }
     }
 
+    /** Only a node itself describes its settings, so one that is down counts as a node with storage. */
+    private static Map<Integer, String> states(Cluster cluster) {
+        Map<Integer, String> states = new TreeMap<>();
+        cluster.topics(List.of()).brokers().forEach(node -> states.put(node.nodeId(), state(cluster, node.nodeId())));
+        Nodes.ids(cluster).forEach(node -> states.putIfAbsent(node, ""));
+        return states;
+    }
+
     /** How a node takes part in scaling: joining, leaving, lost, without storage, or empty if it keeps what it has. */
     private static String state(Cluster cluster, int node) {
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
@@ -128,24 +135,42 @@ final class Scale {
 
     private static int empty(TypedCommand call, Cluster cluster, Set<Integer> leaving) {
         if (leaving.containsAll(cluster.nodes())) {
-            throw new CommandException("at least one node must stay");
+            throw new CommandException("at least one node must stay, and it must be running");
         }
         mark(cluster, leaving, LEAVING);
         long all = replicas(cluster, leaving);
-        long left = all;
         MovedBytes bytes = new MovedBytes(cluster, leaving);
-        while (left > 0 || votes(cluster, leaving)) {
+        // Nodes may restart during the hours that this can take.
+        while (!Retry.with(PATIENCE_MS, () -> areEmpty(call, cluster, leaving, all, bytes))) {
             LockSupport.parkNanos(LOOK_NS);
-            left = replicas(cluster, leaving);
-            if (left > 0) {
-                long moved = all - left;
-                bytes.look().ifPresent(progress -> call.err()
-                        .println(moved + " of " + all + " replicas have moved; " + progress));
-            }
         }
         return CommandOutput.say(
                 call,
                 (leaving.size() == 1 ? "Node " : "Nodes ") + list(leaving) + " can be removed: no data is left there.");
+    }
+
+    /** Returns true if the nodes have no replica and no vote; otherwise prints the progress now and then. */
+    private static boolean areEmpty(
+            TypedCommand call, Cluster cluster, Set<Integer> leaving, long all, MovedBytes bytes) {
+        long left = replicas(cluster, leaving);
+        if (left == 0) {
+            return !votes(cluster, leaving);
+        }
+        bytes.look().ifPresent(progress -> call.err()
+                .println((all - left) + " of " + all + " replicas have moved; " + progress
+                        + leaderless(cluster, leaving)));
+        return false;
+    }
+
+    private static String leaderless(Cluster cluster, Set<Integer> leaving) {
+        long partitions = cluster.topics(null).topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(it -> it.leaderId() < 0 && it.replicaNodes().stream().anyMatch(leaving::contains))
+                .count();
+        return partitions == 0
+                ? ""
+                : "; no running node has the records of " + TopicEdits.count((int) partitions, "partition")
+                        + ": start the nodes that are down";
     }
 
     private static String list(Collection<Integer> nodes) {

@@ -124,6 +124,10 @@ public final class BrokerChanges {
 
     ControllerReply unregister(UnregisterBroker request, Draft draft) {
         BrokerImage broker = draft.image().brokers().get(request.nodeId());
+        if (broker == null && !ScalingNodes.isStaying(request.nodeId(), draft.image())) {
+            return new Done(
+                    Outcome.ok()); // the controller has unregistered the emptied node before the operator's script
+        }
         if (broker == null) {
             return new Done(Outcome.refused(
                     Errors.BROKER_ID_NOT_REGISTERED, "Broker ID " + request.nodeId() + " is not currently registered"));

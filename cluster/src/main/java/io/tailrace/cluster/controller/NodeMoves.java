@@ -2,6 +2,7 @@
 package io.tailrace.cluster.controller;
 
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigPolicy;
 import io.tailrace.cluster.metadata.MetadataRecord.PartitionChanged;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -40,8 +41,18 @@ public final class NodeMoves {
 
     /** Partitions that would have too few replicas in sync without the node, and have others that may come back into sync; at most so many. */
     public List<TopicPartition> needing(int node, ClusterImage image, int most) {
+        return needing(node, index.on(node, image), topicRules, image, most);
+    }
+
+    /** The same for a node that is not the controller, and has no index. */
+    public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
+        return needing(node, image.topics().values(), new TopicRules(policy), image, max);
+    }
+
+    private static List<TopicPartition> needing(
+            int node, Collection<TopicImage> topics, TopicRules topicRules, ClusterImage image, int most) {
         List<TopicPartition> needing = new ArrayList<>();
-        for (TopicImage topic : index.on(node, image)) {
+        for (TopicImage topic : topics) {
             int minInSync = topicRules.of(topic, image).minInSync();
             for (PartitionImage it : topic.partitions()) {
                 if (it.isr().contains(node)

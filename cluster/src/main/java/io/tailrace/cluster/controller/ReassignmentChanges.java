@@ -121,6 +121,13 @@ public final class ReassignmentChanges {
         return from.stream().filter(it -> !taken.contains(it)).toList();
     }
 
+    /** Returns a new list of the replicas that the partition has when its reassignment has ended. */
+    public static List<Integer> target(PartitionImage partition) {
+        List<Integer> target = new ArrayList<>(partition.replicas());
+        target.removeAll(partition.removingReplicas());
+        return target;
+    }
+
     public static boolean isOngoing(PartitionImage partition) {
         return !partition.addingReplicas().isEmpty()
                 || !partition.removingReplicas().isEmpty();

@@ -142,11 +142,21 @@ public final class ReplicaIndex {
             }
         }
         for (int node : old) {
-            if (!replicas.contains(node)
-                    && topic.partitions().stream().noneMatch(it -> it.replicas().contains(node))) {
+            if (!replicas.contains(node) && !hasReplica(topic, node, now == null ? 0 : now.index())) {
                 topics.getOrDefault(node, new BitSet()).clear(number);
             }
         }
+    }
+
+    /** Searches from a partition on: a node is emptied in the order of partitions, so its next replica is near. */
+    private static boolean hasReplica(TopicImage topic, int node, int from) {
+        List<PartitionImage> partitions = topic.partitions();
+        for (int i = 0; i < partitions.size(); i++) {
+            if (partitions.get((from + i) % partitions.size()).replicas().contains(node)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static int isMisled(@Nullable PartitionImage partition) {

@@ -7,6 +7,7 @@ import io.tailrace.cluster.controller.InternalTopic;
 import io.tailrace.cluster.controller.NodeMoves;
 import io.tailrace.cluster.controller.ReassignmentChanges;
 import io.tailrace.cluster.controller.ReplicaIndex;
+import io.tailrace.cluster.controller.scaling.MoveQueue.Move;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -26,13 +27,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Moves replicas when the cluster grows or shrinks: a node that joins receives its share, one that leaves loses all it has, one that is lost is replaced, and
  * partitions get the number of replicas that is wanted for them.
  *
  * <p>The controller goes through all topics, a few thousand partitions in each step, and plans each by itself ({@link TopicMoves}). A node copies
- * {@link ScalingNodes#COPIES_AT_ONCE} replicas at a time; the next step begins when one of them has caught up. Topics of coordinators move last. No plan is kept: a new
+ * {@link ScalingNodes#COPIES_AT_ONCE} replicas at a time; the next step begins when one of them has caught up. Topics of coordinators move last. No plan is stored: a new
  * controller begins again with what the image says. After a pass in which nothing moved, the controller rests until a node or a setting changes.
  */
 public final class ReplicaMoves {
@@ -55,6 +57,9 @@ public final class ReplicaMoves {
 
     /** The next topic, by its number in the index; those of coordinators come after all numbers. */
     private int next;
+
+    /** What is left of the plan for that topic. */
+    private @Nullable MoveQueue queue;
 
     private boolean quiet = true;
     private boolean resting;
@@ -137,6 +142,7 @@ public final class ReplicaMoves {
     /** Looks at all topics again: a setting has changed, or what was drafted is void. */
     public void wake() {
         next = 0;
+        queue = null;
         quiet = true;
         resting = false;
         blocked = false;
@@ -180,33 +186,37 @@ public final class ReplicaMoves {
                 : image.topic(List.copyOf(internalTopics.keySet()).get(next - index.size()));
     }
 
-    /** Whether the next topic may follow: no replica of this one waits for room. */
+    /** Returns true if the next topic may follow: no move of this one waits for room. */
     private boolean move(TopicImage topic, ScalingNodes nodes, Draft draft) {
+        MoveQueue planned = queue != null && queue.hasMovesOf(topic) ? queue : plan(topic, nodes, draft);
+        queue = planned;
+        List<Reassignment> moves = planned.poll(topic, nodes);
+        if (!moves.isEmpty()) {
+            moves.forEach(it -> own.add(it.partition()));
+            reassignments.alter(new AlterReassignments(moves, true), draft);
+            index.follow(draft.image());
+        }
+        return !planned.hasMovesOf(topic);
+    }
+
+    private MoveQueue plan(TopicImage topic, ScalingNodes nodes, Draft draft) {
         InternalTopic internal = internalTopics.get(topic.name());
         WantedReplicas wanted = internal == null
                 ? WantedReplicas.of(topic.configs(), defaultFactor)
                 : WantedReplicas.atLeast(internal.replicationFactor());
         TopicMoves plan = new TopicMoves(topic, nodes);
         plan.replace(wanted.least(), wanted.most());
-        if (!plan.isWaiting()) {
-            plan.fill();
-        }
-        if (nodes.isChanging() || !plan.reassignments().isEmpty()) {
+        plan.fill();
+        if (nodes.isChanging() || !plan.moves().isEmpty()) {
             plan.spreadLeaders();
         }
-        List<Reassignment> moves = plan.reassignments();
-        if (!moves.isEmpty()) {
-            quiet = false;
-            if (plan.isShrunk() && internal == null && !topic.configs().containsKey(WantedReplicas.KEY)) {
-                remember(topic, draft);
-            }
-            moves.forEach(it -> own.add(it.partition()));
-            reassignments.alter(new AlterReassignments(moves, true), draft);
-            index.follow(draft.image());
+        if (plan.isShrunk() && internal == null && !topic.configs().containsKey(WantedReplicas.KEY)) {
+            remember(topic, draft);
         }
+        List<Move> moves = plan.moves();
         blocked |= plan.isBlocked();
-        quiet &= !plan.isWaiting() && !plan.isMoving() && !plan.isBlocked();
-        return !plan.isWaiting();
+        quiet &= moves.isEmpty() && !plan.isMoving() && !plan.isBlocked();
+        return new MoveQueue(topic.id(), moves);
     }
 
     /** The topic gets as many replicas again as it has now, once there are nodes for them. */

@@ -116,6 +116,11 @@ public final class ScalingNodes {
         return !state.equals(LEAVING) && !state.equals(LOST) && !isStateless(node, image);
     }
 
+    /** Returns true if an operator has told the node to leave. */
+    public static boolean isLeaving(int node, ClusterImage image) {
+        return state(node, image).equals(LEAVING);
+    }
+
     /** Whether the node keeps no replicas. */
     public static boolean isStateless(int node, ClusterImage image) {
         return image.configs(ConfigTarget.broker(node)).containsKey(STATELESS);
@@ -227,13 +232,24 @@ public final class ScalingNodes {
         return some.stream().map(this::rack).collect(Collectors.toSet());
     }
 
-    /** A replica moves; {@code from} is {@code PartitionImage#NO_LEADER} for one that is added. */
-    void moved(TopicImage topic, int partition, int from, int to) {
+    /** Counts a planned move; {@code from} is {@code PartitionImage#NO_LEADER} for a replica that is added. */
+    void planned(TopicImage topic, int partition, int from, int to) {
         long free = roomBytes(to);
         roomBytes.put(to, free == Long.MAX_VALUE ? free : free - bytes(topic, partition));
-        room.put(to, room(to) - 1);
-        loads.sent(to, new TopicPartition(topic.name(), partition));
         replicas.merge(from, -1, Integer::sum);
         replicas.merge(to, 1, Integer::sum);
+    }
+
+    /** Notes that the nodes begin to copy a partition. Returns false, and notes nothing, if a disk no longer has the space. */
+    boolean beginCopies(TopicImage topic, int partition, List<Integer> nodes) {
+        long bytes = bytes(topic, partition);
+        if (bytes > 0 && nodes.stream().anyMatch(node -> loads.room(node, image) < bytes)) {
+            return false;
+        }
+        for (int node : nodes) {
+            room.put(node, room(node) - 1);
+            loads.sent(node, new TopicPartition(topic.name(), partition));
+        }
+        return true;
     }
 }

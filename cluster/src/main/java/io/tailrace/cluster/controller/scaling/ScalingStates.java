@@ -39,6 +39,7 @@ import org.apache.kafka.common.TopicPartition;
  * </pre>
  *
  * A node that restarts keeps its replicas, and receives none. While half of the nodes are away, the fault is probably the network's, and no node is lost.
+ * Nodes that were told to leave do not count as away.
  */
 public final class ScalingStates {
 
@@ -91,6 +92,7 @@ public final class ScalingStates {
     public void tick(long nowMs, Draft draft) {
         List<BrokerImage> brokers = draft.image().brokers().values().stream()
                 .filter(it -> !ScalingNodes.isStateless(it.id(), draft.image()))
+                .filter(it -> it.active() || !ScalingNodes.isLeaving(it.id(), draft.image()))
                 .toList();
         long active = brokers.stream().filter(BrokerImage::active).count();
         for (BrokerImage broker : brokers) {

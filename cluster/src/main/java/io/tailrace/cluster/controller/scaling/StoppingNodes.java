@@ -123,17 +123,15 @@ public final class StoppingNodes {
         for (TopicPartition named : needing) {
             TopicImage topic = draft.image().topic(named.topic()).orElseThrow();
             PartitionImage partition = topic.partitions().get(named.partition());
-            if (!ReassignmentChanges.isOngoing(partition)) {
-                standIn(topic, partition, nodes).ifPresent(replicas -> {
-                    copies.add(new Reassignment(named, Optional.of(replicas)));
-                    partition.replicas().stream()
-                            .filter(it -> !replicas.contains(it))
-                            .forEach(replaced::add);
-                });
-            }
+            standIn(topic, partition, nodes).ifPresent(replicas -> {
+                copies.add(new Reassignment(named, Optional.of(replicas)));
+                ReassignmentChanges.target(partition).stream()
+                        .filter(it -> !replicas.contains(it))
+                        .forEach(replaced::add);
+            });
         }
         if (!copies.isEmpty()) {
-            reassignments.alter(new AlterReassignments(copies, false), draft);
+            reassignments.alter(new AlterReassignments(copies, true), draft);
             index.follow(draft.image());
             // They receive their share again when they return.
             draft.emitEach(replaced.stream()
@@ -146,23 +144,30 @@ public final class StoppingNodes {
     }
 
     /**
-     * The replicas with an active node in the place of one that is away; empty if there is none, or it copies enough
-     * already.
+     * Returns the partition's target with an active node in the place of one that is away. Empty if there is no such node, if it
+     * copies enough already, or if a running move will bring another replica into sync.
      */
     private static Optional<List<Integer>> standIn(TopicImage topic, PartitionImage partition, ScalingNodes nodes) {
-        Optional<Integer> away = partition.replicas().stream()
-                .filter(it -> !partition.isr().contains(it) && !nodes.takers().contains(it))
-                .findFirst();
-        OptionalInt taker = nodes.taker(
-                partition.replicas(),
-                nodes.bytes(topic, partition.index()),
-                Comparator.<Integer>comparingInt(nodes::replicas).thenComparingInt(it -> it));
-        if (away.isEmpty() || taker.isEmpty() || !nodes.hasRoom(taker.getAsInt())) {
+        List<Integer> target = ReassignmentChanges.target(partition);
+        List<Integer> behind =
+                target.stream().filter(it -> !partition.isr().contains(it)).toList();
+        if (ReassignmentChanges.isOngoing(partition) && behind.stream().anyMatch(nodes.takers()::contains)) {
             return Optional.empty();
         }
-        List<Integer> replicas = new ArrayList<>(partition.replicas());
-        replicas.set(replicas.indexOf(away.get()), taker.getAsInt());
-        nodes.moved(topic, partition.index(), away.get(), taker.getAsInt());
-        return Optional.of(replicas);
+        Optional<Integer> away =
+                behind.stream().filter(it -> !nodes.takers().contains(it)).findFirst();
+        OptionalInt taker = nodes.taker(
+                target,
+                nodes.bytes(topic, partition.index()),
+                Comparator.<Integer>comparingInt(nodes::replicas).thenComparingInt(it -> it));
+        if (away.isEmpty()
+                || taker.isEmpty()
+                || !nodes.hasRoom(taker.getAsInt())
+                || !nodes.beginCopies(topic, partition.index(), List.of(taker.getAsInt()))) {
+            return Optional.empty();
+        }
+        target.set(target.indexOf(away.get()), taker.getAsInt());
+        nodes.planned(topic, partition.index(), away.get(), taker.getAsInt());
+        return Optional.of(target);
     }
 }

@@ -2,7 +2,7 @@
 package io.tailrace.cluster.controller.scaling;
 
 import io.tailrace.cluster.controller.ReassignmentChanges;
-import io.tailrace.cluster.metadata.ControllerRequest.Reassignment;
+import io.tailrace.cluster.controller.scaling.MoveQueue.Move;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.ArrayList;
@@ -14,15 +14,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.apache.kafka.common.TopicPartition;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Plans where the replicas of one topic go while nodes join and leave.
  *
  * <p>Only replicas that must move do: those on nodes that leave, and the share of a node that joins. Afterwards the nodes differ by at most one replica of the
- * topic and one preferred leader, as far as the replicas that stay allow it. A move never puts replicas into fewer racks. A partition that is being reassigned,
- * or has no leader to copy from, stays as it is; so does a replica that no disk has space for, or that only a restarting node can take.
+ * topic and one preferred leader, as far as the replicas that stay allow it. A move never puts replicas into fewer racks. A partition without a leader to copy
+ * from stays as it is; so does a replica that no disk has space for, or that only a restarting node can take. A running reassignment changes only if
+ * its target has a node that leaves or is lost: it might never end.
  */
 final class TopicMoves {
 
@@ -44,9 +45,6 @@ final class TopicMoves {
         }
     }
 
-    /** A joining node chooses among so many partitions, so that a large topic is not searched whole for each move. */
-    private static final int CANDIDATES = 50;
-
     private final TopicImage topic;
     private final ScalingNodes nodes;
 
@@ -61,7 +59,6 @@ final class TopicMoves {
     /** Planned at the first replica that needs one. */
     private @Nullable Successors successors;
 
-    private boolean waiting;
     private boolean blocked;
     private boolean shrunk;
 
@@ -69,17 +66,11 @@ final class TopicMoves {
         this.topic = topic;
         this.nodes = nodes;
         for (PartitionImage partition : topic.partitions()) {
-            List<Integer> target = new ArrayList<>(partition.replicas());
-            target.removeAll(partition.removingReplicas());
+            List<Integer> target = ReassignmentChanges.target(partition);
             targets.add(target);
             target.forEach(node -> replicas.merge(node, 1, Integer::sum));
             preferred.merge(target.getFirst(), 1, Integer::sum);
         }
-    }
-
-    /** Whether a replica has to move and its new node copies as many as it may already. */
-    boolean isWaiting() {
-        return waiting;
     }
 
     /** Whether a replica has to move and no node has space for it on its disks. */
@@ -97,17 +88,16 @@ final class TopicMoves {
         return shrunk;
     }
 
-    /** The reassignments that carry the plan out. */
-    List<Reassignment> reassignments() {
-        List<Reassignment> changed = new ArrayList<>();
+    /** Returns the moves that carry the plan out. */
+    List<Move> moves() {
+        List<Move> moves = new ArrayList<>();
         for (PartitionImage partition : topic.partitions()) {
             List<Integer> target = targets.get(partition.index());
-            if (isSettled(partition) && !target.equals(partition.replicas())) {
-                changed.add(new Reassignment(
-                        new TopicPartition(topic.name(), partition.index()), Optional.of(List.copyOf(target))));
+            if (!target.equals(ReassignmentChanges.target(partition))) {
+                moves.add(new Move(partition, List.copyOf(target)));
             }
         }
-        return changed;
+        return moves;
     }
 
     /**
@@ -118,13 +108,13 @@ final class TopicMoves {
      */
     void replace(int least, int most) {
         for (PartitionImage partition : topic.partitions()) {
-            if (isSettled(partition)) {
-                List<Integer> target = targets.get(partition.index());
-                for (int node : partition.replicas()) {
-                    if (nodes.isGone(node)) {
-                        replace(node, partition, target);
-                    }
+            List<Integer> target = targets.get(partition.index());
+            for (int node : List.copyOf(target)) {
+                if (nodes.isGone(node) && partition.leader() != PartitionImage.NO_LEADER) {
+                    replace(node, partition, target);
                 }
+            }
+            if (isSettled(partition)) {
                 add(least - target.size(), partition.index(), target);
                 while (target.size() > most && removeOne(partition, target)) {
                     continue;
@@ -135,10 +125,14 @@ final class TopicMoves {
 
     /** Moves replicas from the nodes with most of this topic to those that join, until these have their share. */
     void fill() {
+        if (nodes.joining().isEmpty()) {
+            return;
+        }
+        Candidates candidates = new Candidates(targets);
         List<Integer> hungry = new ArrayList<>(nodes.joining());
         while (!hungry.isEmpty()) {
             int taker = hungry.stream().min(byLoad()).orElseThrow();
-            if (!fill(taker)) {
+            if (!fill(taker, candidates)) {
                 hungry.remove((Integer) taker);
             }
         }
@@ -163,7 +157,7 @@ final class TopicMoves {
                 }
             }
         }
-        if (!waiting && !isMoving() && areLeadersUneven()) {
+        if (!isMoving() && areLeadersUneven()) {
             levelLeaders();
         }
     }
@@ -211,11 +205,7 @@ final class TopicMoves {
         OptionalInt taker =
                 nodes.taker(others, nodes.bytes(topic, partition.index()), chosenFirst.thenComparing(byLoad()));
         if (taker.isPresent()) {
-            if (nodes.hasRoom(taker.getAsInt())) {
-                move(partition.index(), place, taker.getAsInt());
-            } else {
-                waiting = true;
-            }
+            move(partition.index(), place, taker.getAsInt());
         } else if (!others.containsAll(nodes.takers())) {
             blocked = true;
         } else if (nodes.isLeaving(node)
@@ -243,12 +233,8 @@ final class TopicMoves {
             taker(beside, partition).ifPresentOrElse(beside::add, () -> blocked |= !beside.containsAll(nodes.takers()));
         }
         List<Integer> added = beside.subList(target.size(), beside.size());
-        if (added.stream().allMatch(nodes::hasRoom)) {
-            added.forEach(taker -> count(partition, PartitionImage.NO_LEADER, taker));
-            target.addAll(added);
-        } else {
-            waiting = true;
-        }
+        added.forEach(taker -> count(partition, PartitionImage.NO_LEADER, taker));
+        target.addAll(added);
     }
 
     /** Of the node with most replicas; the last replica in sync stays. */
@@ -274,7 +260,7 @@ final class TopicMoves {
         return new Load(replicas(node), nodes.replicas(node), node);
     }
 
-    private boolean fill(int taker) {
+    private boolean fill(int taker, Candidates candidates) {
         Load own = load(taker);
         List<Load> fuller = new ArrayList<>();
         for (int node : replicas.keySet()) {
@@ -287,14 +273,12 @@ final class TopicMoves {
         while (!fuller.isEmpty()) {
             Load fullest = Collections.max(fuller);
             int giver = fullest.node();
-            Optional<PartitionImage> movable = movable(giver, taker);
+            Optional<Integer> movable = movable(giver, taker, candidates);
             if (movable.isPresent()) {
-                if (!nodes.hasRoom(taker)) {
-                    waiting = true;
-                    return false;
-                }
-                int partition = movable.get().index();
+                int partition = movable.get();
+                candidates.count(partition, -1);
                 move(partition, targets.get(partition).indexOf(giver), taker);
+                candidates.count(partition, 1);
                 return true;
             }
             fuller.remove(fullest);
@@ -302,42 +286,27 @@ final class TopicMoves {
         return false;
     }
 
-    /**
-     * A partition that can move from one node to another; one that prefers the giver as leader if the taker has too few of these.
-     *
-     * <p>Of equal ones, it takes the one whose other nodes share the fewest partitions with the taker. Nodes that join together would otherwise
-     * get the same partitions, and could not take over from each other when one of them leaves.
-     */
-    private Optional<PartitionImage> movable(int giver, int taker) {
+    /** Returns a partition that can move between the nodes; one that prefers the giver as leader if the taker has too few of these. */
+    private Optional<Integer> movable(int giver, int taker, Candidates candidates) {
         boolean leads = preferred(giver) - preferred(taker) >= 2;
-        Map<Integer, Integer> shared = new HashMap<>();
-        List<PartitionImage> movable = new ArrayList<>();
-        int suitable = 0;
-        for (PartitionImage partition : topic.partitions()) {
-            List<Integer> target = targets.get(partition.index());
-            if (target.contains(taker)) {
-                target.forEach(node -> shared.merge(node, 1, Integer::sum));
-            } else if (target.contains(giver)
+        IntPredicate isMovable = index -> {
+            PartitionImage partition = topic.partitions().get(index);
+            List<Integer> target = targets.get(index);
+            return target.contains(giver)
+                    && !target.contains(taker)
                     && isSettled(partition)
-                    && target.equals(partition.replicas())
-                    && nodes.fits(taker, nodes.bytes(topic, partition.index()))
-                    && keepsRacks(target, giver, taker)) {
-                movable.add(partition);
-                if (leads == (target.getFirst() == giver) && ++suitable == CANDIDATES) {
-                    break;
-                }
-            }
-        }
-        shared.remove(giver);
-        return movable.stream()
-                .min(Comparator.comparing(
-                                (PartitionImage it) -> leads != (it.replicas().getFirst() == giver))
-                        .thenComparingInt(it -> it.replicas().stream()
-                                .mapToInt(node -> shared.getOrDefault(node, 0))
-                                .sum()));
+                    && nodes.fits(taker, nodes.bytes(topic, index))
+                    && keepsRacks(target, giver, taker);
+        };
+        return candidates
+                .best(giver, taker, leads, isMovable)
+                .or(() -> candidates.best(giver, taker, !leads, isMovable));
     }
 
     private boolean keepsRacks(List<Integer> target, int giver, int taker) {
+        if (nodes.rack(giver).equals(nodes.rack(taker))) {
+            return true;
+        }
         List<Integer> after = new ArrayList<>(target);
         after.set(after.indexOf(giver), taker);
         return nodes.racks(after).size() >= nodes.racks(target).size();
@@ -363,7 +332,7 @@ final class TopicMoves {
     private void count(int partition, int from, int to) {
         replicas.merge(from, -1, Integer::sum);
         replicas.merge(to, 1, Integer::sum);
-        nodes.moved(topic, partition, from, to);
+        nodes.planned(topic, partition, from, to);
     }
 
     private void prefer(int before, int now) {

@@ -3,6 +3,7 @@ package io.tailrace.broker.controller;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.cluster.controller.ControllerConfig;
+import io.tailrace.cluster.controller.NodeMoves;
 import io.tailrace.cluster.metadata.BrokerImage;
 import io.tailrace.cluster.metadata.BrokerImage.Endpoint;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -40,9 +41,6 @@ public final class ControlPlane {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
 
-    /** A node that still waits after this time says why it does not stop. */
-    private static final long SAY_WAITING_MS = 3_000;
-
     /** Between two attempts to register. */
     private static final long RETRY_MS = 100;
 
@@ -64,6 +62,7 @@ public final class ControlPlane {
     private final ControllerVerticle verticle;
     private final ControllerClient client;
     private final MetadataLog log;
+    private final ConfigPolicy policy;
     private volatile String deploymentId = "";
     private volatile @Nullable Heartbeat heartbeat;
 
@@ -92,6 +91,7 @@ public final class ControlPlane {
         this.heartbeatMs = heartbeatMs;
         this.nodeFailure = nodeFailure;
         this.log = log;
+        this.policy = policy;
         this.incarnationId = config.incarnationId().orElseGet(Uuid::randomUuid);
         this.config = config.with(incarnationId);
         this.verticle = new ControllerVerticle(bus, this.config, policy, log, votersMost, images, nodeFailure);
@@ -186,25 +186,19 @@ public final class ControlPlane {
 
     /**
      * Hands this node's partitions and the leadership of the metadata log to other nodes, where they can take over. Never fails;
-     * after {@code timeoutMs} the node stops as it is.
+     * after {@code timeoutMs}, or some seconds without a controller, the node stops as it is.
      */
     public Future<Void> leave(long timeoutMs) {
         Heartbeat beating = heartbeat;
         if (beating == null || images.image().brokers().size() <= 1) {
             return Future.succeededFuture();
         }
-        long timerId = vertx.setTimer(
-                SAY_WAITING_MS,
-                slow -> LOG.info(
-                        "node={} stops when other nodes can do without it, or in {} s: partitions would have too few"
-                                + " replicas in sync, or the metadata log no majority",
+        return new ShutdownWait(
                         config.nodeId(),
-                        (timeoutMs - SAY_WAITING_MS) / 1_000));
-        return beating.leave()
-                .timeout(timeoutMs, TimeUnit.MILLISECONDS)
-                .onComplete(any -> vertx.cancelTimer(timerId))
-                .onFailure(slow -> LOG.warn("node={} stops before other nodes lead its partitions", config.nodeId()))
-                .otherwiseEmpty();
+                        timeoutMs,
+                        this::inTouch,
+                        max -> NodeMoves.needing(config.nodeId(), images.image(), policy, max))
+                .await(vertx, beating.leave());
     }
 
     /** The broker epoch of this start, of its last registration; -1 before the node is registered. */

@@ -89,7 +89,7 @@ public final class ControllerVerticle extends VerticleBase {
     private final Decommission decommission;
     private final VoterChanges votes;
     private final VoteKeeper voteKeeper;
-    private final DepartedNodes departed = new DepartedNodes();
+    private final DepartedNodes departed;
     private final Consumer<String> nodeFailure;
     private final Controller controller;
     private final SecureRandom random = new SecureRandom();
@@ -127,6 +127,7 @@ public final class ControllerVerticle extends VerticleBase {
         this.config = config;
         this.log = log;
         this.decommission = new Decommission(config.nodeId(), log, votersMost);
+        this.departed = new DepartedNodes(config.liveness().replacementMs());
         this.votes = new VoterChanges(config.nodeId(), log);
         this.voteKeeper = new VoteKeeper(config.nodeId(), log, votersMost);
         this.images = images;

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Stateless nodes that have been away for a minute. The controller takes them out of the cluster: an autoscaler removes such nodes without notice.
+ * Finds the nodes that the controller unregisters by itself, because platforms remove nodes without notice. Stateless nodes and
+ * emptied ones are due after a minute away. A lost node may only be cut off, and would stop when it finds itself unregistered, so it
+ * is due after a further {@code node.replacement.ms}. Storage nodes with replicas are never due.
  *
  * <p>On the context of the controller.
  */
@@ -17,20 +19,38 @@ final class DepartedNodes {
 
     static final long AWAY_MS = 60_000;
 
+    private final long lostMs;
+
     /** By node id. */
     private final Map<Integer, Long> awaySinceMs = new HashMap<>();
 
-    /** Nodes to take out now; each is named again after the same time if it is still there. */
+    DepartedNodes(long replacementMs) {
+        this.lostMs = Math.max(AWAY_MS, replacementMs);
+    }
+
+    /** Returns the nodes to unregister now. Each is checked again after the same time if it is still there. */
     List<Integer> due(ClusterImage image, long nowMs) {
         List<Integer> away = image.brokers().values().stream()
-                .filter(it -> it.fenced() && ScalingNodes.isStateless(it.id(), image))
+                .filter(it -> it.fenced() && !ScalingNodes.isStaying(it.id(), image))
                 .map(BrokerImage::id)
                 .toList();
         awaySinceMs.keySet().retainAll(away);
         List<Integer> due = away.stream()
-                .filter(it -> nowMs - awaySinceMs.computeIfAbsent(it, first -> nowMs) >= AWAY_MS)
+                .filter(it -> nowMs - awaySinceMs.computeIfAbsent(it, first -> nowMs) >= delayMs(it, image))
                 .toList();
         due.forEach(awaySinceMs::remove);
-        return due;
+        return due.stream()
+                .filter(it -> ScalingNodes.isStateless(it, image) || isEmpty(it, image))
+                .toList();
+    }
+
+    private long delayMs(int node, ClusterImage image) {
+        return ScalingNodes.isStateless(node, image) || ScalingNodes.isLeaving(node, image) ? AWAY_MS : lostMs;
+    }
+
+    private static boolean isEmpty(int node, ClusterImage image) {
+        return image.topics().values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .noneMatch(partition -> partition.replicas().contains(node));
     }
 }

@@ -100,6 +100,9 @@ public final class ClusterFormation {
     /** Greetings still to be left out. */
     private volatile int spared;
 
+    /** Until then this node's log may name it as a member although it was unregistered while it was down. */
+    private volatile boolean hasSeenLeader;
+
     private String lastReason = "";
 
     /** How long this node has been without a leader of the metadata log, by its rounds. */
@@ -338,6 +341,7 @@ public final class ClusterFormation {
         QuorumView view = view();
         if (view.leaderId() >= 0) {
             waitedMs = 0;
+            hasSeenLeader = true;
         }
         boolean in = isIn(view, directoryId);
         int left = spared;
@@ -352,7 +356,9 @@ public final class ClusterFormation {
                         reportWait(in ? GREETING_MS : ROUND_MS, leader);
                     }
                 })
-                .compose(leader -> in || leader.isEmpty() ? Future.succeededFuture() : join(leader.get(), directoryId))
+                .compose(leader -> (in && hasSeenLeader) || leader.isEmpty()
+                        ? Future.succeededFuture()
+                        : join(leader.get(), directoryId))
                 .onFailure(failure -> LOG.info(
                         "node={} could not join the cluster yet, retrying: {}", self.nodeId(), failure.getMessage()))
                 .onComplete(any -> participateIn(in ? GREETING_MS : ROUND_MS, directoryId));

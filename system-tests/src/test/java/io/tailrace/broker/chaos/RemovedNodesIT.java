@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.ClusterProcesses;
+import io.tailrace.broker.FreePorts;
+import io.tailrace.broker.NodeJvm;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What container platforms do to nodes: they remove them without notice, and start them again with old or wrong volumes. */
+class RemovedNodesIT {
+
+    private static final String[] SETTINGS = {
+        "controlled.shutdown.wait.ms", "3600000", "offsets.topic.num.partitions", "2"
+    };
+
+    @TempDir
+    Path dir;
+
+    @Test
+    void aNodeThatIsDownIsEmptiedAndReturnsAndTheLastNodeStops() throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 3);
+                Admin admin = cluster.admin(1)) {
+            for (int node = 1; node <= 3; node++) {
+                cluster.start(node, SETTINGS);
+            }
+            awaitNodes(cluster, admin, 3);
+            admin.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(3, 1), 1, List.of(2, 3)))))
+                    .all()
+                    .get(60, TimeUnit.SECONDS);
+            cluster.stop(3);
+            awaitNodes(cluster, admin, 2);
+
+            assertThat(run(cluster, "scale", "2")).contains("Node 3 can be removed");
+            assertThat(run(cluster, "nodes", "drain", "3")).contains("Node 3 can be removed");
+            assertThat(replicas(admin)).containsOnly(1, 2);
+
+            admin.unregisterBroker(3).all().get(60, TimeUnit.SECONDS);
+            cluster.start(3, SETTINGS);
+            cluster.eventually(() -> assertThat(replicas(admin)).contains(3));
+
+            cluster.kill(1);
+            cluster.kill(2);
+            cluster.stop(3);
+            assertThat(cluster.printed(3)).anyMatch(it -> it.endsWith("lead its partitions: no controller responds"));
+        }
+    }
+
+    @Test
+    void nodesOfTwoClustersAreNotReadyAndSayWhy() throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(dir, 2);
+                HttpClient http = HttpClient.newHttpClient()) {
+            int port = FreePorts.one();
+            HttpRequest ready = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/readyz"))
+                    .build();
+            cluster.start(1, "cluster.begin.nodes", "1", "http.port", Integer.toString(port));
+            cluster.start(2, "cluster.listener", "", "controller.quorum.bootstrap.servers", "");
+            try (Admin admin = cluster.admin(2)) {
+                awaitNodes(cluster, admin, 1);
+            }
+            cluster.eventually(() -> assertThat(http.send(ready, HttpResponse.BodyHandlers.ofString())
+                            .statusCode())
+                    .isEqualTo(200));
+            cluster.stop(2);
+
+            cluster.start(2);
+
+            cluster.eventually(() -> {
+                HttpResponse<String> response = http.send(ready, HttpResponse.BodyHandlers.ofString());
+                assertThat(response.statusCode()).isEqualTo(503);
+                assertThat(response.body()).contains("but node 2 to cluster");
+                assertThat(cluster.printed(2)).anyMatch(it -> it.contains("meets another cluster"));
+            });
+            cluster.kill(2);
+            cluster.eventually(() -> assertThat(http.send(ready, HttpResponse.BodyHandlers.ofString())
+                            .statusCode())
+                    .isEqualTo(200));
+        }
+    }
+
+    private static void awaitNodes(ClusterProcesses cluster, Admin admin, int count) {
+        cluster.eventually(() -> assertThat(admin.describeCluster().nodes().get(30, TimeUnit.SECONDS))
+                .hasSize(count));
+    }
+
+    private static List<Integer> replicas(Admin admin) {
+        return ClusterProcesses.describe(admin, "t").partitions().stream()
+                .flatMap(it -> it.replicas().stream())
+                .map(Node::id)
+                .toList();
+    }
+
+    private String run(ClusterProcesses cluster, String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(NodeJvm.tailrace(NodeJvm.SMALL));
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("-s", cluster.address(1)));
+        Path output = dir.resolve("command");
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(120, TimeUnit.SECONDS))
+                    .as(cluster.outputs())
+                    .isTrue();
+            assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+            return Files.readString(output);
+        } finally {
+            process.destroy();
+        }
+    }
+}
