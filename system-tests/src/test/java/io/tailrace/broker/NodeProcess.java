@@ -36,11 +36,13 @@ public final class NodeProcess implements AutoCloseable {
      *
      * @param dir empty or not there; the data goes to {@code data} in it
      * @param jvm flags
+     * @param settings pairs of key and value
      */
-    public static NodeProcess start(Path dir, List<String> jvm) throws IOException, InterruptedException {
+    public static NodeProcess start(Path dir, List<String> jvm, String... settings)
+            throws IOException, InterruptedException {
         Files.createDirectories(dir);
         Path output = dir.resolve("output");
-        Process process = run(output, jvm, 0, dir.resolve("data"));
+        Process process = run(output, jvm, 0, dir.resolve("data"), settings);
         return new NodeProcess(process, output, awaitPort(process, output));
     }
 

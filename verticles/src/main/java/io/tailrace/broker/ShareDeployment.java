@@ -37,8 +37,8 @@ record ShareDeployment(
                 live.get().groups().share().rules(),
                 deadLetters);
         List<Future<?>> started = new ArrayList<>();
-        started.add(
-                vertx.deployVerticle(new ShareStateVerticle(bus, view, nodeId)).onSuccess(deployed::accept));
+        started.add(vertx.deployVerticle(new ShareStateVerticle(bus, view, metadata.properties()::layers, nodeId))
+                .onSuccess(deployed::accept));
         for (int shard = 0; shard < bus.shardCount(); shard++) {
             started.add(vertx.deployVerticle(new SharePartitionsVerticle(shard, ports))
                     .onSuccess(deployed::accept));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.coordinator;
 
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -30,6 +31,13 @@ public sealed interface CoordinatorEffect<A> {
 
     /** Answer a request with an error that is the runtime's, not the coordinator's: loading, not here, not written. */
     record Refuse<A>(long ticket, Errors error) implements CoordinatorEffect<A> {}
+
+    /**
+     * Report that a write was rejected because it does not fit into one batch.
+     *
+     * @param key of the write's last record; it names the group or transactional id
+     */
+    record TooLarge<A>(ApiMessage key, long bytes) implements CoordinatorEffect<A> {}
 
     /** Send {@link CoordinatorEvent.Woken} at this time; replaces an earlier wake-up. */
     record WakeAt<A>(long atMs) implements CoordinatorEffect<A> {}

@@ -28,6 +28,16 @@ public interface CoordinatorState<Q, A, F> {
      */
     void apply(CoordinatorRecord record, long producerId);
 
+    /** Returns what deciding this request would add to the state. */
+    default Growth growth(Q request) {
+        return Growth.NONE;
+    }
+
+    /** Returns the estimated heap of the soft state. */
+    default long softBytes() {
+        return 0;
+    }
+
     /** The end of a producer's transaction in this partition. */
     default void applyMarker(long producerId, short producerEpoch, boolean committed) {}
 

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A map whose changes can be taken back through a {@link UndoJournal}. Values must be immutable, or journal their own changes. */
@@ -14,8 +15,20 @@ public final class JournaledMap<K, V> {
     private final UndoJournal journal;
     private final Map<K, V> entries = new LinkedHashMap<>();
 
+    private final ToLongBiFunction<K, V> weigher;
+
     public JournaledMap(UndoJournal journal) {
+        this(journal, (key, value) -> 0);
+    }
+
+    /**
+     * Creates a map whose entries count towards {@link PartitionCoordinator#heapBytes} until they are removed.
+     *
+     * @param weigher estimates the heap of an entry, always with the same result
+     */
+    public JournaledMap(UndoJournal journal, ToLongBiFunction<K, V> weigher) {
         this.journal = journal;
+        this.weigher = weigher;
     }
 
     public @Nullable V get(K key) {
@@ -23,27 +36,29 @@ public final class JournaledMap<K, V> {
     }
 
     public @Nullable V put(K key, V value) {
-        V former = entries.put(key, value);
+        V former = set(key, value);
         if (journal.recording()) {
-            journal.note(() -> restore(key, former));
+            journal.note(() -> set(key, former));
         }
         return former;
     }
 
     public @Nullable V remove(K key) {
-        V former = entries.remove(key);
+        V former = set(key, null);
         if (former != null && journal.recording()) {
-            journal.note(() -> restore(key, former));
+            journal.note(() -> set(key, former));
         }
         return former;
     }
 
-    private void restore(K key, @Nullable V former) {
-        if (former == null) {
-            entries.remove(key);
-        } else {
-            entries.put(key, former);
-        }
+    private @Nullable V set(K key, @Nullable V value) {
+        V former = value == null ? entries.remove(key) : entries.put(key, value);
+        journal.addHeapBytes(weight(key, value) - weight(key, former));
+        return former;
+    }
+
+    private long weight(K key, @Nullable V value) {
+        return value == null ? 0 : weigher.applyAsLong(key, value);
     }
 
     public boolean containsKey(K key) {

@@ -2,12 +2,15 @@
 package io.tailrace.cluster.coordinator;
 
 import io.tailrace.cluster.machine.Machine;
+import io.tailrace.protocol.record.BatchLayout;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +48,8 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     /**
      * Limits.
      *
-     * @param maxBatchBytes of one append; not above {@code max.message.bytes} of the topic
+     * @param maxBatchBytes up to which the records of several requests share an append, and of one request until {@link
+     *     #setMaxMessageBytes} is called
      * @param maxQueuedBytes of records that wait for the append under way
      * @param maxOpenRequests that wait for an answer
      * @param reloadDelayMs after a load that failed
@@ -74,6 +78,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     private long reloadAtMs = Long.MAX_VALUE;
     private long wakeAtMs = Long.MAX_VALUE;
     private long systemAheadMs;
+    private int maxWriteBytes;
     private @Nullable CoordinatorState<Q, A, F> state;
     private UndoJournal journal = new UndoJournal();
     private Timers timers = new Timers();
@@ -85,9 +90,10 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
             CoordinatorRecordCodec codec,
             Function<UndoJournal, ? extends CoordinatorState<Q, A, F>> newState) {
         this.limits = limits;
+        this.maxWriteBytes = limits.maxBatchBytes();
         this.codec = codec;
         this.newState = newState;
-        this.queue = new WriteQueue<>(limits.maxBatchBytes(), 0);
+        this.queue = new WriteQueue<>(0);
     }
 
     /** Whether requests reach the state. */
@@ -98,6 +104,21 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     /** The state, for metrics and tests; null unless loading or active. */
     public @Nullable CoordinatorState<Q, A, F> state() {
         return state;
+    }
+
+    /** Makes later writes follow the topic's {@code max.message.bytes}. */
+    public void setMaxMessageBytes(int bytes) {
+        maxWriteBytes = bytes - BatchLayout.HEADER_BYTES;
+    }
+
+    /** Returns the estimated heap of the state; 0 if none is loaded. */
+    public long heapBytes() {
+        return journal.heapBytes() + (state == null ? 0 : state.softBytes());
+    }
+
+    /** Returns what this request would add to the state. */
+    public Growth growth(Q request) {
+        return phase == Phase.ACTIVE && state != null ? state.growth(request) : Growth.NONE;
     }
 
     /** Requests without an answer yet. */
@@ -165,7 +186,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         state = null;
         journal = new UndoJournal();
         timers = new Timers();
-        queue = new WriteQueue<>(limits.maxBatchBytes(), queue.nextBatchId());
+        queue = new WriteQueue<>(queue.nextBatchId());
         reloadAtMs = Long.MAX_VALUE;
         wakeAtMs = Long.MAX_VALUE;
         loadId++;
@@ -321,6 +342,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         private long producerId = Batch.NO_PRODUCER_ID;
         private short producerEpoch = Batch.NO_PRODUCER_EPOCH;
         private long journalStart = journal.mark();
+        private @Nullable ApiMessage lastKey;
         private boolean isPatient;
 
         OpenTurn(CoordinatorState<Q, A, F> owner, long steadyMs, List<CoordinatorEffect<A>> effects) {
@@ -352,6 +374,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
                 producerEpoch = epoch;
             }
             records.add(codec.encode(record));
+            lastKey = record.key();
             owner.apply(record, producer);
         }
 
@@ -376,14 +399,18 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
             if (records.isEmpty()) {
                 return;
             }
-            boolean fits = queue.addRecords(
-                    new Batch.Records(producerId, producerEpoch, nowMs(), records),
-                    journalStart,
-                    journal.mark(),
-                    isPatient ? steadyMs + PATIENCE_MS : WriteQueue.AT_ONCE);
-            if (fits) {
+            Batch.Records batch = new Batch.Records(producerId, producerEpoch, nowMs(), records);
+            if (batch.sizeBytes() <= maxWriteBytes) {
+                long leavesAtMs = isPatient ? steadyMs + PATIENCE_MS : WriteQueue.AT_ONCE;
+                queue.addRecords(
+                        batch,
+                        Math.min(maxWriteBytes, limits.maxBatchBytes()),
+                        journalStart,
+                        journal.mark(),
+                        leavesAtMs);
                 queue.holdLast(replies, followUps);
             } else {
+                effects.add(new CoordinatorEffect.TooLarge<>(Objects.requireNonNull(lastKey), batch.sizeBytes()));
                 refuseOversize();
             }
             records.clear();

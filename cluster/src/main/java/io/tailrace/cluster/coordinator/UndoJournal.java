@@ -21,6 +21,7 @@ public final class UndoJournal {
     private final ArrayDeque<Undo> entries = new ArrayDeque<>();
     private long forgotten;
     private boolean recording;
+    private long heapBytes;
 
     /** Notes changes from now on; before this call none is noted. */
     void startRecording() {
@@ -56,5 +57,14 @@ public final class UndoJournal {
         while (mark() > mark) {
             entries.removeLast().undo();
         }
+    }
+
+    /** Returns the estimated heap of all entries in the weighted {@link JournaledMap}s of this journal. */
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    void addHeapBytes(long bytes) {
+        heapBytes += bytes;
     }
 }

@@ -64,14 +64,13 @@ final class WriteQueue<A, F> {
     /** A time that has always passed. */
     static final long AT_ONCE = Long.MIN_VALUE;
 
-    private final int maxBatchBytes;
     private final ArrayDeque<Unit<A, F>> units = new ArrayDeque<>();
     private long nextBatchId;
     private boolean underWay;
     private long queuedBytes;
 
-    WriteQueue(int maxBatchBytes, long firstBatchId) {
-        this.maxBatchBytes = maxBatchBytes;
+    WriteQueue(long firstBatchId) {
+
         this.nextBatchId = firstBatchId;
     }
 
@@ -89,17 +88,15 @@ final class WriteQueue<A, F> {
     }
 
     /**
-     * Takes the records of one turn in, whole; false if they can never fit into a batch.
+     * Adds the records of one turn, whole.
      *
+     * @param maxBatchBytes they join the last batch only if it stays within this size
      * @param leavesAtMs until when they may wait for others to go with
      */
-    boolean addRecords(Batch.Records added, long journalStart, long journalEnd, long leavesAtMs) {
+    void addRecords(Batch.Records added, int maxBatchBytes, long journalStart, long journalEnd, long leavesAtMs) {
         long bytes = added.sizeBytes();
-        if (bytes > maxBatchBytes) {
-            return false;
-        }
         Unit<A, F> last = openTail();
-        if (last == null || !joins(last, added, bytes)) {
+        if (last == null || !joins(last, added) || last.sizeBytes + bytes > maxBatchBytes) {
             last = append(added, journalStart);
         }
         last.leavesAtMs = Math.min(last.leavesAtMs, leavesAtMs);
@@ -107,14 +104,12 @@ final class WriteQueue<A, F> {
         last.sizeBytes += bytes;
         last.journalEnd = journalEnd;
         queuedBytes += bytes;
-        return true;
     }
 
-    private boolean joins(Unit<A, F> last, Batch.Records added, long bytes) {
+    private boolean joins(Unit<A, F> last, Batch.Records added) {
         return last.batch instanceof Batch.Records first
                 && first.producerId() == added.producerId()
-                && first.producerEpoch() == added.producerEpoch()
-                && last.sizeBytes + bytes <= maxBatchBytes;
+                && first.producerEpoch() == added.producerEpoch();
     }
 
     void addMarker(Batch.Marker marker, long journalStart, long journalEnd) {

@@ -47,7 +47,12 @@ public sealed interface AdminRequest extends GroupRequest {
     record Describe(GroupType type, String groupId) implements AdminRequest {}
 
     /** Gives a new or empty classic group the members that it has in another cluster. Answered with {@link Done}. */
-    record TakeOver(String groupId, DescribedGroup original) implements AdminRequest {}
+    record TakeOver(String groupId, DescribedGroup original) implements AdminRequest {
+        @Override
+        public boolean joins() {
+            return true;
+        }
+    }
 
     /** Deletes a group and its offsets. Answered with {@link Done}. */
     record Delete(String groupId) implements AdminRequest {}

@@ -3,6 +3,8 @@ package io.tailrace.cluster.group;
 
 import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import io.tailrace.cluster.coordinator.CoordinatorState;
+import io.tailrace.cluster.coordinator.Growth;
+import io.tailrace.cluster.coordinator.JournaledMap;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.coordinator.UndoJournal;
@@ -14,7 +16,10 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiFunction;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
@@ -38,12 +43,26 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
         EXPIRE
     }
 
+    /** The heap of a parsed record and of its key, apart from their variable parts. */
+    private static final int RECORD_BYTES = 400;
+
+    /** Parsed assignments are sets of objects, so a serialized byte takes about this many. A classic group keeps them unparsed. */
+    private static final int PARSED_FACTOR = 8;
+
+    private static final int CLASSIC_FACTOR = 2;
+
     private final GroupRules rules;
     private final GroupTable groups;
     private final OffsetTable offsets;
     private final OffsetDecisions offsetDecisions;
     private final List<GroupKind> kinds = new ArrayList<>();
     private final ClassicKind classic;
+
+    /** The estimated heap of each live record that is not an offset. It measures all kinds of groups alike. */
+    private final JournaledMap<ApiMessage, Long> recordBytes;
+
+    /** Offsets come in runs of one topic, which share this instance. */
+    private Uuid lastTopicId = Uuid.ZERO_UUID;
 
     /**
      * @param furtherKinds makes the kinds beside the classic one, in the order in which they are asked; each gets the table they share, and
@@ -56,6 +75,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
         this.rules = rules;
         this.groups = new GroupTable(journal);
         this.offsets = new OffsetTable(journal);
+        this.recordBytes = new JournaledMap<>(journal, (key, bytes) -> bytes);
         this.classic = new ClassicKind(rules, groups);
         this.offsetDecisions = new OffsetDecisions(rules, groups, offsets, classic::newGroup);
         kinds.add(classic);
@@ -79,6 +99,21 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
             case AdminRequest.Delete delete -> turn.reply(ticket, delete(delete.groupId(), turn));
             default -> kindFor(request, turn).decide(request, ticket, turn);
         }
+    }
+
+    @Override
+    public Growth growth(GroupRequest request) {
+        boolean grows =
+                request instanceof OffsetRequest.Commit commit ? offsetDecisions.grows(commit) : request.joins();
+        if (!grows) {
+            return Growth.NONE;
+        }
+        return groups.get(request.groupId()) == null ? Growth.NEW_ENTRY : Growth.WITHIN_ENTRY;
+    }
+
+    @Override
+    public long softBytes() {
+        return classic.softBytes();
     }
 
     private GroupKind kindFor(GroupRequest request, Turn<GroupAnswer, GroupFollowUp> turn) {
@@ -144,9 +179,16 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     @Override
     public void apply(CoordinatorRecord record, long producerId) {
         if (record.key() instanceof OffsetCommitKey key) {
-            TopicPartition partition = new TopicPartition(key.topic(), key.partition());
+            TopicPartition partition = new TopicPartition(key.topic().intern(), key.partition());
             if (record.value() instanceof OffsetCommitValue value) {
-                offsets.apply(key.group(), partition, OffsetRecords.read(value, record.valueVersion()), producerId);
+                if (!value.topicId().equals(lastTopicId)) {
+                    lastTopicId = value.topicId();
+                }
+                offsets.apply(
+                        key.group(),
+                        partition,
+                        OffsetRecords.read(value, record.valueVersion(), lastTopicId),
+                        producerId);
                 addOffsetGroup(key.group());
             } else {
                 offsets.apply(key.group(), partition, null, producerId);
@@ -156,10 +198,23 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
         for (GroupKind kind : kinds) {
             if (kind.owns(record.key())) {
                 kind.apply(record);
+                weigh(record, kind == classic ? CLASSIC_FACTOR : PARSED_FACTOR);
                 return;
             }
         }
         // A record of a kind that this broker does not run: it stays in the log for one that does.
+    }
+
+    private void weigh(CoordinatorRecord record, int factor) {
+        ApiMessage value = record.value();
+        if (value == null) {
+            recordBytes.remove(record.key());
+            return;
+        }
+        ObjectSerializationCache cache = new ObjectSerializationCache();
+        long keyBytes = record.key().size(cache, (short) 0);
+        recordBytes.put(
+                record.key(), RECORD_BYTES + 2 * keyBytes + (long) factor * value.size(cache, record.valueVersion()));
     }
 
     private void addOffsetGroup(String groupId) {
@@ -184,7 +239,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     @Override
     public void onTimer(TimerKey timer, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (timer == OwnTimer.EXPIRE) {
-            offsetDecisions.expire(turn);
+            offsetDecisions.expire("", turn);
             turn.setTimer(OwnTimer.EXPIRE, rules.expiryCheckMs());
             return;
         }
@@ -198,6 +253,10 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
 
     @Override
     public void onDurable(GroupFollowUp followUp, Turn<GroupAnswer, GroupFollowUp> turn) {
+        if (followUp instanceof OffsetDecisions.Remainder remainder) {
+            offsetDecisions.resume(remainder, turn);
+            return;
+        }
         for (GroupKind kind : kinds) {
             if (kind.owns(followUp)) {
                 kind.onDurable(followUp, turn);

@@ -16,4 +16,9 @@ public interface GroupRequest {
     default boolean refounds(GroupType other) {
         return false;
     }
+
+    /** Returns true if this request adds a member to its group, and creates the group if there is none. */
+    default boolean joins() {
+        return false;
+    }
 }

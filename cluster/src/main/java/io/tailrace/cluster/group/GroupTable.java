@@ -13,12 +13,15 @@ import org.jspecify.annotations.Nullable;
 /** All groups of one partition, of every kind, by id: an id names one group, whatever its kind. */
 public final class GroupTable {
 
+    /** The heap of a group without members and offsets, with the map for its offsets. */
+    private static final int GROUP_BYTES = 800;
+
     private final UndoJournal journal;
     private final JournaledMap<String, Group> groups;
 
     public GroupTable(UndoJournal journal) {
         this.journal = journal;
-        this.groups = new JournaledMap<>(journal);
+        this.groups = new JournaledMap<>(journal, (groupId, group) -> GROUP_BYTES + 2L * groupId.length());
     }
 
     /** For the {@code Journaled…} containers of groups in this table. */

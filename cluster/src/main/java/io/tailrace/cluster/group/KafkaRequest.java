@@ -3,6 +3,7 @@ package io.tailrace.cluster.group;
 
 import java.util.function.Predicate;
 import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -45,5 +46,11 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
     @Override
     public boolean refounds(GroupType other) {
         return message instanceof JoinGroupRequestData && (other == GroupType.CONSUMER || other == GroupType.STREAMS);
+    }
+
+    @Override
+    public boolean joins() {
+        return (message instanceof JoinGroupRequestData join && join.memberId().isEmpty())
+                || (message instanceof ConsumerGroupHeartbeatRequestData heartbeat && heartbeat.memberEpoch() == 0);
     }
 }

@@ -22,6 +22,37 @@ import org.apache.kafka.common.protocol.Errors;
 record OffsetDecisions(
         GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
 
+    /** A clean-up continues after about this many tombstones are durable, so that they never fill the heap. */
+    private static final int TOMBSTONES_PER_STEP = 2_000;
+
+    /** Metadata up to this length may replace shorter metadata when memory is short. */
+    private static final int SHORT_METADATA = 64;
+
+    /** The rest of a long clean-up. */
+    sealed interface Remainder extends GroupFollowUp {}
+
+    private record ExpiryFrom(String groupId) implements Remainder {}
+
+    private record Dropping(OffsetRequest.DropTopics request, long ticket) implements Remainder {}
+
+    void resume(Remainder remainder, Turn<GroupAnswer, GroupFollowUp> turn) {
+        switch (remainder) {
+            case ExpiryFrom from -> expire(from.groupId(), turn);
+            case Dropping dropping -> drop(dropping.request(), dropping.ticket(), turn);
+        }
+    }
+
+    /** Returns true if the commit has an offset that the group lacks, or much longer metadata. */
+    boolean grows(OffsetRequest.Commit commit) {
+        return groups.get(commit.groupId()) == null
+                || commit.offsets().stream().anyMatch(offset -> {
+                    CommittedOffset known = offsets.get(commit.groupId(), offset.partition());
+                    return known == null
+                            || offset.metadata().length()
+                                    > Math.max(SHORT_METADATA, known.metadata().length());
+                });
+    }
+
     void decide(OffsetRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
         switch (request) {
             case OffsetRequest.Commit commit -> commit(commit, ticket, turn);
@@ -31,14 +62,27 @@ record OffsetDecisions(
                 turn.writeMarker(end.producerId(), end.producerEpoch(), end.coordinatorEpoch(), end.committed());
                 turn.reply(ticket, new OffsetRequest.Ended());
             }
-            case OffsetRequest.DropTopics drop -> {
-                offsets.find(drop::covers).forEach((groupId, partitions) -> {
-                    partitions.forEach(partition -> turn.persist(OffsetRecords.deleted(groupId, partition)));
-                    turn.divide();
-                });
-                turn.reply(ticket, new OffsetRequest.Dropped());
-            }
+            case OffsetRequest.DropTopics drop -> drop(drop, ticket, turn);
         }
+    }
+
+    private void drop(OffsetRequest.DropTopics drop, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
+        int tombstones = 0;
+        for (var group : offsets.find(drop::covers).entrySet()) {
+            if (tombstones >= TOMBSTONES_PER_STEP) {
+                turn.followUp(new Dropping(drop, ticket));
+                return;
+            }
+            group.getValue().forEach(partition -> remove(group.getKey(), partition, turn));
+            tombstones += group.getValue().size();
+        }
+        turn.reply(ticket, new OffsetRequest.Dropped());
+    }
+
+    /** Tombstones need not share a batch, so a group of any size can be removed. */
+    private static void remove(String groupId, TopicPartition partition, Turn<GroupAnswer, GroupFollowUp> turn) {
+        turn.persist(OffsetRecords.deleted(groupId, partition));
+        turn.divide();
     }
 
     private void commit(OffsetRequest.Commit commit, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
@@ -125,7 +169,7 @@ record OffsetDecisions(
             }
             errors.add(Errors.NONE);
             if (offsets.get(delete.groupId(), partition) != null || offsets.isStaged(delete.groupId(), partition)) {
-                turn.persist(OffsetRecords.deleted(delete.groupId(), partition));
+                remove(delete.groupId(), partition, turn);
             }
         }
         turn.reply(ticket, new OffsetRequest.Deleted(Errors.NONE, errors));
@@ -133,31 +177,41 @@ record OffsetDecisions(
 
     /** Writes tombstones for all offsets of a group, staged ones left alone. */
     void deleteAll(String groupId, Turn<GroupAnswer, GroupFollowUp> turn) {
-        offsets.partitions(groupId).forEach(partition -> turn.persist(OffsetRecords.deleted(groupId, partition)));
+        offsets.partitions(groupId).forEach(partition -> remove(groupId, partition, turn));
     }
 
-    /** Drops what has expired, and groups that have nothing left. Each group is a batch of its own. */
-    void expire(Turn<GroupAnswer, GroupFollowUp> turn) {
+    /** Removes expired offsets, and groups that have nothing left, from this group id on. */
+    void expire(String fromGroupId, Turn<GroupAnswer, GroupFollowUp> turn) {
+        int tombstones = 0;
         for (Group group : groups.sorted()) {
-            boolean nothingLeft = expire(group, turn) && !offsets.hasStaged(group.groupId());
-            if (nothingLeft && group.isEmpty() && !group.outlivesItsOffsets()) {
-                group.tombstones().forEach(turn::persist);
+            if (tombstones >= TOMBSTONES_PER_STEP) {
+                turn.followUp(new ExpiryFrom(group.groupId()));
+                return;
             }
-            turn.divide();
+            if (group.groupId().compareTo(fromGroupId) >= 0) {
+                tombstones += expire(group, turn);
+            }
         }
     }
 
-    private boolean expire(Group group, Turn<GroupAnswer, GroupFollowUp> turn) {
-        boolean nothingLeft = true;
-        for (TopicPartition partition : offsets.partitions(group.groupId())) {
+    /** Returns the number of tombstones. */
+    private int expire(Group group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        List<TopicPartition> partitions = offsets.partitions(group.groupId());
+        int removed = 0;
+        for (TopicPartition partition : partitions) {
             CommittedOffset offset = offsets.get(group.groupId(), partition);
             if (offset != null && expired(group, partition, offset, turn.nowMs())) {
-                turn.persist(OffsetRecords.deleted(group.groupId(), partition));
-            } else {
-                nothingLeft = false;
+                remove(group.groupId(), partition, turn);
+                removed++;
             }
         }
-        return nothingLeft;
+        boolean nothingLeft = removed == partitions.size() && !offsets.hasStaged(group.groupId());
+        if (nothingLeft && group.isEmpty() && !group.outlivesItsOffsets()) {
+            group.tombstones().forEach(turn::persist);
+            turn.divide();
+            removed++;
+        }
+        return removed;
     }
 
     private boolean expired(Group group, TopicPartition partition, CommittedOffset offset, long nowMs) {

@@ -3,6 +3,7 @@ package io.tailrace.cluster.group;
 
 import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
@@ -33,15 +34,19 @@ final class OffsetRecords {
         return CoordinatorRecord.tombstone(key(groupId, partition));
     }
 
-    /** The value as it will be read back: what the version cannot hold is left out, so that live state equals replayed state. */
-    static CommittedOffset read(OffsetCommitValue value, short version) {
+    /**
+     * The value as it will be read back: what the version cannot hold is left out, so that live state equals replayed state.
+     *
+     * @param topicId equals that of the value, and is shared between offsets
+     */
+    static CommittedOffset read(OffsetCommitValue value, short version, Uuid topicId) {
         return new CommittedOffset(
                 value.offset(),
                 version >= 3 ? value.leaderEpoch() : -1,
-                value.metadata(),
+                value.metadata().isEmpty() ? "" : value.metadata(),
                 value.commitTimestamp(),
                 version == VERSION_WITH_EXPIRY ? value.expireTimestamp() : -1,
-                version >= VERSION ? value.topicId() : org.apache.kafka.common.Uuid.ZERO_UUID);
+                version >= VERSION ? topicId : Uuid.ZERO_UUID);
     }
 
     private static OffsetCommitKey key(String groupId, TopicPartition partition) {

@@ -30,6 +30,14 @@ public final class OffsetTable {
     private static final Comparator<TopicPartition> ORDER =
             Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
 
+    /** The heap of an offset without metadata: a map entry, its partition and its value. Topic names and ids are shared. */
+    private static final int OFFSET_BYTES = 128;
+
+    /** A staged offset is in two maps. */
+    private static final int STAGED_OFFSET_BYTES = 3 * OFFSET_BYTES;
+
+    private static final int STRING_BYTES = 48;
+
     private final UndoJournal journal;
     private final JournaledMap<String, JournaledMap<TopicPartition, CommittedOffset>> committed;
     private final JournaledMap<Long, JournaledMap<Staged, CommittedOffset>> staged;
@@ -58,7 +66,7 @@ public final class OffsetTable {
     private void stage(Staged key, CommittedOffset offset) {
         JournaledMap<Staged, CommittedOffset> mine = staged.get(key.producerId());
         if (mine == null) {
-            mine = new JournaledMap<>(journal);
+            mine = new JournaledMap<>(journal, (unused, value) -> STAGED_OFFSET_BYTES + metadataBytes(value));
             staged.put(key.producerId(), mine);
         }
         if (mine.put(key, offset) == null) {
@@ -100,10 +108,16 @@ public final class OffsetTable {
     private void put(String groupId, TopicPartition partition, CommittedOffset offset) {
         JournaledMap<TopicPartition, CommittedOffset> offsets = committed.get(groupId);
         if (offsets == null) {
-            offsets = new JournaledMap<>(journal);
+            offsets = new JournaledMap<>(journal, (unused, value) -> OFFSET_BYTES + metadataBytes(value));
             committed.put(groupId, offsets);
         }
         offsets.put(partition, offset);
+    }
+
+    /** A character takes up to two bytes. */
+    private static long metadataBytes(CommittedOffset offset) {
+        String metadata = offset.metadata();
+        return metadata.isEmpty() ? 0 : STRING_BYTES + 2L * metadata.length();
     }
 
     /** A deletion by an administrator reaches staged offsets too, as in Kafka. */
@@ -134,15 +148,15 @@ public final class OffsetTable {
         if (mine == null) {
             return List.of();
         }
-        mine.keys().forEach(this::unstaged);
-        if (!commit) {
-            return List.of();
-        }
         List<String> groups = new ArrayList<>();
-        mine.asMap().forEach((key, offset) -> {
-            put(key.groupId(), key.partition(), offset);
-            groups.add(key.groupId());
-        });
+        for (Staged key : List.copyOf(mine.keys())) {
+            CommittedOffset offset = mine.remove(key); // so that it no longer counts as heap
+            unstaged(key);
+            if (commit && offset != null) {
+                put(key.groupId(), key.partition(), offset);
+                groups.add(key.groupId());
+            }
+        }
         return groups;
     }
 

@@ -3,6 +3,7 @@ package io.tailrace.cluster.share;
 
 import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import io.tailrace.cluster.coordinator.CoordinatorState;
+import io.tailrace.cluster.coordinator.Growth;
 import io.tailrace.cluster.coordinator.JournaledMap;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.coordinator.UndoJournal;
@@ -25,10 +26,26 @@ import org.apache.kafka.coordinator.share.generated.ShareUpdateValue;
  */
 public final class ShareStateMachine implements CoordinatorState<ShareStateRequest, ShareStateAnswer, Void> {
 
+    /** The heap of one group's state in one partition, and of each range of records in it. */
+    private static final int SHARE_BYTES = 250;
+
+    private static final int RANGE_BYTES = 44;
+
     private final JournaledMap<ShareKey, KeptShare> shares;
 
     public ShareStateMachine(UndoJournal journal) {
-        this.shares = new JournaledMap<>(journal);
+        this.shares = new JournaledMap<>(
+                journal,
+                (key, kept) -> SHARE_BYTES
+                        + 2L * key.groupId().length()
+                        + (long) RANGE_BYTES * kept.saved().batches().size());
+    }
+
+    @Override
+    public Growth growth(ShareStateRequest request) {
+        return request instanceof ShareStateRequest.Initialise it && !shares.containsKey(it.key())
+                ? Growth.NEW_ENTRY
+                : Growth.NONE;
     }
 
     @Override

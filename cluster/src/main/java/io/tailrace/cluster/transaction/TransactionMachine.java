@@ -3,6 +3,7 @@ package io.tailrace.cluster.transaction;
 
 import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import io.tailrace.cluster.coordinator.CoordinatorState;
+import io.tailrace.cluster.coordinator.Growth;
 import io.tailrace.cluster.coordinator.JournaledMap;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
@@ -55,6 +56,16 @@ public final class TransactionMachine
         EXPIRE
     }
 
+    /** The heap of an id with its soft state, and of each partition of its open transaction. */
+    private static final int ID_BYTES = 280;
+
+    private static final int PARTITION_BYTES = 100;
+
+    /** Expiry pauses after this many ids, so that their tombstones never fill the heap. */
+    private static final int EXPIRED_PER_STEP = 2_000;
+
+    private static final long EXPIRY_PAUSE_MS = 1_000;
+
     private final TransactionRules rules;
     private final JournaledMap<String, Transaction> transactions;
 
@@ -71,7 +82,19 @@ public final class TransactionMachine
 
     public TransactionMachine(TransactionRules rules, UndoJournal journal) {
         this.rules = rules;
-        this.transactions = new JournaledMap<>(journal);
+        this.transactions = new JournaledMap<>(
+                journal,
+                (id, it) -> ID_BYTES
+                        + 2L * id.length()
+                        + (long) PARTITION_BYTES * it.partitions().size());
+    }
+
+    /** Open transactions always continue: they end by themselves, and then free their partitions. */
+    @Override
+    public Growth growth(TransactionRequest request) {
+        return request instanceof Begin begin && !transactions.containsKey(begin.transactionalId())
+                ? Growth.NEW_ENTRY
+                : Growth.NONE;
     }
 
     @Override
@@ -344,12 +367,13 @@ public final class TransactionMachine
             waiting.release(impatient.transactionalId())
                     .forEach(it -> turn.replyNow(it.ticket(), new Done(Errors.CONCURRENT_TRANSACTIONS)));
         } else if (timer == OwnTimer.EXPIRE) {
-            expire(turn);
-            turn.setTimer(OwnTimer.EXPIRE, rules.expiryCheckMs());
+            turn.setTimer(OwnTimer.EXPIRE, expire(turn) ? rules.expiryCheckMs() : EXPIRY_PAUSE_MS);
         }
     }
 
-    private void expire(Turn<TransactionAnswer, Decided> turn) {
+    /** Returns false if more ids may have expired. */
+    private boolean expire(Turn<TransactionAnswer, Decided> turn) {
+        int expired = 0;
         for (Transaction transaction : sorted(transactions.values())) {
             boolean idle = transaction.status() != TransactionStatus.ONGOING
                     && !transaction.status().isEnding();
@@ -359,8 +383,12 @@ public final class TransactionMachine
                 earlyCommits.forget(transaction.transactionalId());
                 turn.persist(TransactionRecords.forgotten(transaction.transactionalId()));
                 turn.divide();
+                if (++expired == EXPIRED_PER_STEP) {
+                    return false;
+                }
             }
         }
+        return true;
     }
 
     private static List<Transaction> sorted(Collection<Transaction> transactions) {

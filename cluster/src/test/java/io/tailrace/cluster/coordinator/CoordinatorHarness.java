@@ -30,6 +30,7 @@ public abstract class CoordinatorHarness<Q, A, F> {
     private final CoordinatorRecordCodec codec;
     private final List<CoordinatorEvent.Entry> log = new ArrayList<>();
     private final List<CoordinatorRecord> written = new ArrayList<>();
+    private final List<ApiMessage> tooLarge = new ArrayList<>();
     private final Map<Long, Object> answers = new HashMap<>();
     private final ArrayDeque<CoordinatorEffect.Append<A>> appends = new ArrayDeque<>();
     private final PartitionCoordinator<Q, A, F> coordinator;
@@ -167,6 +168,15 @@ public abstract class CoordinatorHarness<Q, A, F> {
         return written;
     }
 
+    public PartitionCoordinator<Q, A, F> coordinator() {
+        return coordinator;
+    }
+
+    /** Returns a key of each write that was rejected for its size. */
+    public List<ApiMessage> tooLarge() {
+        return tooLarge;
+    }
+
     protected Object state() {
         return Objects.requireNonNull(coordinator.state());
     }
@@ -200,6 +210,7 @@ public abstract class CoordinatorHarness<Q, A, F> {
                 case CoordinatorEffect.Refuse<A> refuse -> put(refuse.ticket(), refuse.error());
                 case CoordinatorEffect.WakeAt<A> wake -> wakeAtMs = wake.atMs();
                 case CoordinatorEffect.Append<A> append -> appends.add(append);
+                case CoordinatorEffect.TooLarge<A> rejected -> tooLarge.add(rejected.key());
                 case CoordinatorEffect.Load<A> load -> {
                     loads++;
                     appends.clear();

@@ -9,11 +9,13 @@ import static io.tailrace.cluster.transaction.TransactionHarness.SHARED_EPOCH;
 import static io.tailrace.cluster.transaction.TransactionHarness.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.cluster.coordinator.Growth;
 import io.tailrace.cluster.transaction.TransactionAnswer.Begun;
 import io.tailrace.cluster.transaction.TransactionAnswer.Ended;
 import io.tailrace.cluster.transaction.TransactionAnswer.Ending;
 import io.tailrace.cluster.transaction.TransactionAnswer.Found;
 import java.util.Set;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -269,5 +271,24 @@ final class TransactionMachineTest {
 
     private Errors end(Begun producer, boolean commit) {
         return harness.end(producer, commit, SHARED_EPOCH).error();
+    }
+
+    @Test
+    void idsCountAsMemoryUntilTheyExpireInSteps() {
+        TransactionHarness many = new TransactionHarness();
+        IntFunction<TransactionRequest> begin =
+                id -> new TransactionRequest.Begin("id-" + id, 60_000, -1, (short) -1, id, 1);
+        for (int id = 0; id < 4_500; id++) {
+            many.send(begin.apply(id));
+        }
+        assertThat(many.coordinator().growth(begin.apply(0))).isEqualTo(Growth.NONE);
+        assertThat(many.coordinator().growth(begin.apply(4_500))).isEqualTo(Growth.NEW_ENTRY);
+
+        many.stepClock(TransactionHarness.RULES.idExpirationMs());
+        many.advance(TransactionHarness.RULES.expiryCheckMs());
+        assertThat(many.coordinator().heapBytes()).isBetween(2_500 * 280L, 2_500 * 300L);
+
+        many.advance(10_000);
+        assertThat(many.coordinator().heapBytes()).isZero();
     }
 }

@@ -12,6 +12,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.broker.api.telemetry.ClientMetrics;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.group.GroupLags;
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
@@ -46,6 +47,9 @@ public final class Scrape {
         this.registry = metrics.prometheus();
         this.clients = metrics.clients();
         this.state = new StateMeters(registry, metadata);
+        for (StateMemory.Kind kind : StateMemory.Kind.values()) {
+            StateMeters.register(registry, StateMemory.of(vertx, kind));
+        }
     }
 
     /** Fails only if the node stops. */
@@ -65,7 +69,7 @@ public final class Scrape {
     private Future<String> take() {
         Future<List<DescribePartitions.Reply>> shards =
                 Future.all(bus.askAll(new DescribePartitions())).map(all -> all.list());
-        Future<List<GroupLags.Lag>> behind = lags.sample();
+        Future<GroupLags.Sample> behind = lags.sample(StateMeters.MOST_LAGS);
         return Future.all(shards, behind)
                 .compose(sampled -> vertx.executeBlocking(() -> {
                     bindOnce();

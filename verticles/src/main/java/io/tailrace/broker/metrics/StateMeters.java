@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.metrics;
 
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tailrace.broker.group.GroupLags;
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.MoveProgress;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,22 @@ final class StateMeters {
                 .register(registry);
     }
 
+    static void register(MeterRegistry registry, StateMemory memory) {
+        Tags kind = Tags.of("kind", memory.kind().label());
+        Gauge.builder("tailrace.state.bytes", memory, StateMemory::usedBytes)
+                .description("Estimated heap of stored state")
+                .tags(kind)
+                .register(registry);
+        Gauge.builder("tailrace.state.limit.bytes", memory, StateMemory::limitBytes)
+                .description("The size at which the node rejects new entries or evicts old ones")
+                .tags(kind)
+                .register(registry);
+        FunctionCounter.builder("tailrace.state.overflows", memory, StateMemory::overflows)
+                .description("Requests rejected, or producers evicted, at that limit")
+                .tags(kind)
+                .register(registry);
+    }
+
     private static void gauge(MeterRegistry registry, String name, AtomicLong value, String description) {
         Gauge.builder(name, value, AtomicLong::get).description(description).register(registry);
     }
@@ -126,7 +143,7 @@ final class StateMeters {
         return topic.partitions().stream().filter(which).count();
     }
 
-    void update(List<DescribePartitions.Reply> shards, List<GroupLags.Lag> lags) {
+    void update(List<DescribePartitions.Reply> shards, GroupLags.Sample lags) {
         Map<String, DescribePartitions.Directory> directories = new HashMap<>();
         long bytes = 0;
         long partitions = 0;
@@ -143,12 +160,10 @@ final class StateMeters {
         diskTotal.register(rows(directories, DescribePartitions.Directory::totalBytes), true);
         diskUsable.register(rows(directories, DescribePartitions.Directory::usableBytes), true);
         diskOnline.register(rows(directories, directory -> directory.error() == Errors.NONE ? 1 : 0), true);
-        groups.set(lags.stream().map(GroupLags.Lag::groupId).distinct().count());
-        lagsLeftOut.set(Math.max(0, lags.size() - MOST_LAGS));
+        groups.set(lags.groups());
+        lagsLeftOut.set(lags.omitted());
         lag.register(
-                lags.stream()
-                        .sorted(Comparator.comparingLong(GroupLags.Lag::records).reversed())
-                        .limit(MOST_LAGS)
+                lags.largest().stream()
                         .map(one -> MultiGauge.Row.of(
                                 Tags.of(
                                         "group", one.groupId(),

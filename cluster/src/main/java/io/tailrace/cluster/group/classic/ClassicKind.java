@@ -57,6 +57,7 @@ public final class ClassicKind implements GroupKind {
     private final Rebalances rebalances;
     private final Joins joins;
     private final Handover handover;
+    private final MemberMemory memory = new MemberMemory();
 
     public ClassicKind(GroupRules rules, GroupTable groups) {
         this.rules = rules;
@@ -74,6 +75,15 @@ public final class ClassicKind implements GroupKind {
     /** A classic group without members, not in the table yet. */
     public Group newGroup(String groupId) {
         return new ClassicGroup(groupId, this, groups.journal());
+    }
+
+    /** Returns the estimated heap of all members. */
+    public long softBytes() {
+        return memory.totalBytes();
+    }
+
+    private void weigh(String groupId) {
+        memory.update(groupId, find(groupId).orElse(null));
     }
 
     Rebalances rebalances() {
@@ -101,6 +111,11 @@ public final class ClassicKind implements GroupKind {
                 turn.replyNow(ticket, new AdminRequest.Done(Errors.NONE, null));
             }
             default -> throw new IllegalArgumentException("not served: " + request.getClass());
+        }
+        if (request instanceof KafkaRequest it
+                ? it.message() instanceof JoinGroupRequestData || it.message() instanceof LeaveGroupRequestData
+                : request.joins()) {
+            weigh(request.groupId());
         }
     }
 
@@ -336,6 +351,7 @@ public final class ClassicKind implements GroupKind {
             if (groups.get(groupId) instanceof ClassicGroup) {
                 groups.remove(groupId);
             }
+            weigh(groupId);
             return;
         }
         groups.findOrCreate(groupId, ClassicGroup.class, id -> new ClassicGroup(id, this, groups.journal()))
@@ -352,6 +368,7 @@ public final class ClassicKind implements GroupKind {
         ClassicTimer fired = (ClassicTimer) timer;
         ClassicGroup group = find(fired.groupId()).orElse(null);
         if (group == null) {
+            weigh(fired.groupId());
             return;
         }
         switch (fired) {
@@ -363,6 +380,7 @@ public final class ClassicKind implements GroupKind {
                 rebalances.completeIfAllJoined(group, turn);
             }
         }
+        weigh(fired.groupId());
     }
 
     @Override
@@ -413,6 +431,7 @@ public final class ClassicKind implements GroupKind {
         for (Group each : groups.sorted()) {
             if (each instanceof ClassicGroup group) {
                 group.restore();
+                weigh(group.groupId());
                 group.members().forEach(member -> rebalances.keepAlive(group, member.memberId(), turn));
                 if (group.members().size() > rules.maxSize()) {
                     rebalances.rebalance(group, turn);

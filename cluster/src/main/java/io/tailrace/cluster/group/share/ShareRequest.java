@@ -37,7 +37,8 @@ public sealed interface ShareRequest extends GroupRequest {
             @Nullable List<String> topicNames)
             implements ShareRequest {
 
-        boolean joins() {
+        @Override
+        public boolean joins() {
             return memberEpoch == JOIN_EPOCH;
         }
 
@@ -109,7 +110,12 @@ public sealed interface ShareRequest extends GroupRequest {
      *
      * @param founds whether to create the group if it is not there: only if there is a partition to move
      */
-    record Move(String groupId, boolean founds) implements ShareRequest {}
+    record Move(String groupId, boolean founds) implements ShareRequest {
+        @Override
+        public boolean joins() {
+            return founds;
+        }
+    }
 
     /** @param stateEpoch to initialise the partitions with, if there is no error */
     record Reset(Errors error, @Nullable String message, int stateEpoch) implements GroupAnswer {}

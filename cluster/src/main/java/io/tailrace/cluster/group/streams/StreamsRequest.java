@@ -54,7 +54,8 @@ public sealed interface StreamsRequest extends GroupRequest {
             boolean shutdown)
             implements StreamsRequest {
 
-        boolean joins() {
+        @Override
+        public boolean joins() {
             return memberEpoch == JOIN_EPOCH;
         }
     }

@@ -2,7 +2,10 @@
 package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.coordinator.CoordinatorRecordCodec;
 import io.tailrace.cluster.coordinator.CoordinatorState;
 import io.tailrace.cluster.coordinator.PartitionCoordinator;
@@ -43,12 +46,18 @@ public final class CoordinatorHost<Q, A, F> {
      */
     public record Kind<Q, A, F>(
             String topic,
+            StateMemory.Kind memory,
             IntPredicate share,
             CoordinatorRecordCodec codec,
             Function<UndoJournal, ? extends CoordinatorState<Q, A, F>> states) {}
 
-    /** The node around a host. */
-    public record Node(int id, Context context, Bus bus, MetadataView metadata) {}
+    /**
+     * The node around a host.
+     *
+     * @param layers what topics inherit from this node
+     */
+    public record Node(
+            int id, Context context, Bus bus, MetadataView metadata, Function<ClusterImage, ConfigLayers> layers) {}
 
     private final Node node;
     private final Kind<Q, A, F> kind;
@@ -67,8 +76,10 @@ public final class CoordinatorHost<Q, A, F> {
         this.node = node;
         this.kind = kind;
         this.onActive = onActive;
+        StateAdmission admission =
+                new StateAdmission(StateMemory.of(node.context().owner(), kind.memory()));
         this.surroundings = new HostedCoordinator.Surroundings(
-                node.context().owner(), node.context(), node.bus(), kind.codec(), flush);
+                node.context().owner(), node.context(), node.bus(), kind.codec(), admission, flush);
     }
 
     /** Follows the cluster image from now on; {@code onImage} is called after each that this host has followed. */
@@ -96,12 +107,19 @@ public final class CoordinatorHost<Q, A, F> {
         }
         ClusterImage image = node.metadata().image();
         Set<Integer> gone = new HashSet<>(hosted.keySet());
-        image.topic(kind.topic()).ifPresent(known -> known.partitions().forEach(partition -> {
-            if (kind.share().test(partition.index())) {
-                onPartition(PartitionKey.of(known, partition.index()), partition);
-                gone.remove(partition.index());
+        image.topic(kind.topic()).ifPresent(topic -> {
+            surroundings.admission().follow(topic, node.id());
+            int maxMessageBytes = TopicConfigs.logConfig(node.layers().apply(image), topic.configs())
+                    .records()
+                    .maxBatchBytes();
+            for (PartitionImage partition : topic.partitions()) {
+                if (kind.share().test(partition.index())) {
+                    onPartition(PartitionKey.of(topic, partition.index()), partition);
+                    gone.remove(partition.index());
+                }
             }
-        }));
+            hosted.values().forEach(coordinator -> coordinator.setMaxMessageBytes(maxMessageBytes));
+        });
         gone.forEach(this::drop);
         onImage.accept(image);
     }

@@ -35,6 +35,8 @@ public final class HostedCoordinator<Q, A, F> {
     /** Kafka's {@code offsets.commit.timeout.ms}: how long a write may wait for the replicas. */
     private static final long APPEND_TIMEOUT_MS = 5_000;
 
+    private static final long WARNING_INTERVAL_MS = 10_000;
+
     /**
      * A request that waits for an answer.
      *
@@ -47,7 +49,13 @@ public final class HostedCoordinator<Q, A, F> {
      *
      * @param flush called when requests may have been answered
      */
-    record Surroundings(Vertx vertx, Context context, Bus bus, CoordinatorRecordCodec codec, Runnable flush) {}
+    record Surroundings(
+            Vertx vertx,
+            Context context,
+            Bus bus,
+            CoordinatorRecordCodec codec,
+            StateAdmission admission,
+            Runnable flush) {}
 
     private final Surroundings surroundings;
     private final PartitionKey partition;
@@ -60,6 +68,8 @@ public final class HostedCoordinator<Q, A, F> {
     private int leaderEpoch = -1;
     private boolean stepping;
     private long timerId = -1;
+    private long reportedBytes;
+    private long nextWarningMs = Long.MIN_VALUE;
 
     /** Of the last write, as it was logged: many may be refused for one reason. */
     private Errors lastError = Errors.NONE;
@@ -90,9 +100,18 @@ public final class HostedCoordinator<Q, A, F> {
     }
 
     public void request(Q request, Asker<A> asker) {
+        if (!surroundings.admission().admits(() -> machine.growth(request))) {
+            asker.refused().accept(Errors.POLICY_VIOLATION);
+            surroundings.flush().run();
+            return;
+        }
         long ticket = ++lastTicket;
         askers.put(ticket, asker);
         feed(new CoordinatorEvent.Requested<>(ticket, request));
+    }
+
+    void setMaxMessageBytes(int bytes) {
+        machine.setMaxMessageBytes(bytes);
     }
 
     void elected(int epoch) {
@@ -120,6 +139,11 @@ public final class HostedCoordinator<Q, A, F> {
         } finally {
             stepping = false;
         }
+        long heapBytes = machine.heapBytes();
+        if (heapBytes != reportedBytes) {
+            surroundings.admission().memory().add(heapBytes - reportedBytes);
+            reportedBytes = heapBytes;
+        }
         surroundings.flush().run();
     }
 
@@ -140,6 +164,7 @@ public final class HostedCoordinator<Q, A, F> {
             }
             case CoordinatorEffect.Load<A> load -> load(load);
             case CoordinatorEffect.WakeAt<A> wake -> wakeAt(wake.atMs());
+            case CoordinatorEffect.TooLarge<A> rejected -> warn(rejected);
         }
     }
 
@@ -159,6 +184,18 @@ public final class HostedCoordinator<Q, A, F> {
                             ? new CoordinatorEvent.Committed<>(append.batchId())
                             : new CoordinatorEvent.AppendFailed<>(append.batchId(), error));
         });
+    }
+
+    private void warn(CoordinatorEffect.TooLarge<A> rejected) {
+        long nowMs = SteadyClock.nowMs();
+        if (nowMs >= nextWarningMs) {
+            nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+            LOG.warn(
+                    "a coordinator write of {} bytes is too large; raise max.message.bytes of topic {}: {}",
+                    rejected.bytes(),
+                    partition.topic(),
+                    rejected.key());
+        }
     }
 
     private void logChange(Errors error) {

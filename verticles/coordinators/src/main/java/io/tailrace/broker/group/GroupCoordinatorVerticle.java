@@ -6,8 +6,10 @@ import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.coordinator.CoordinatorHost;
 import io.tailrace.broker.coordinator.HostedCoordinator;
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.GroupCall;
 import io.tailrace.cluster.bus.GroupReply;
+import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.coordinator.UndoJournal;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
@@ -34,7 +36,12 @@ import org.jspecify.annotations.Nullable;
 public final class GroupCoordinatorVerticle extends VerticleBase {
 
     /** What a group shard needs from the node around it; {@code machines} makes the state of a partition. */
-    public record Ports(Bus bus, MetadataView metadata, int nodeId, Function<UndoJournal, GroupMachine> machines) {}
+    public record Ports(
+            Bus bus,
+            MetadataView metadata,
+            Function<ClusterImage, ConfigLayers> layers,
+            int nodeId,
+            Function<UndoJournal, GroupMachine> machines) {}
 
     private static final HostedCoordinator.Asker<GroupAnswer> NOBODY =
             new HostedCoordinator.Asker<>(answer -> {}, error -> {});
@@ -60,9 +67,10 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
     public Future<?> start() {
         int shards = ports.bus().shardCount();
         host = new CoordinatorHost<>(
-                new CoordinatorHost.Node(ports.nodeId(), context, ports.bus(), ports.metadata()),
+                new CoordinatorHost.Node(ports.nodeId(), context, ports.bus(), ports.metadata(), ports.layers()),
                 new CoordinatorHost.Kind<>(
                         Topic.GROUP_METADATA_TOPIC_NAME,
+                        StateMemory.Kind.GROUPS,
                         partition -> GroupCoordinators.shardOf(partition, shards) == shard,
                         GroupRecordTypes.codec(),
                         ports.machines()),

@@ -13,7 +13,6 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -111,11 +110,19 @@ public final class GroupCoordinators {
 
     /** Asks every coordinator of this node; the replies are in order of partitions. */
     public Future<List<GroupReply>> askAll(GroupRequest request) {
-        List<Future<GroupReply>> replies = new ArrayList<>();
-        metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME).ifPresent(topic -> topic.partitions().stream()
+        return Future.all(ledPartitions().stream()
+                        .map(partition -> ask(partition, request))
+                        .toList())
+                .map(all -> all.list());
+    }
+
+    /** Returns the partitions of {@code __consumer_offsets} that this node leads, in order. */
+    List<Integer> ledPartitions() {
+        return metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME).stream()
+                .flatMap(topic -> topic.partitions().stream())
                 .filter(partition -> partition.leader() == nodeId)
-                .forEach(partition -> replies.add(ask(partition.index(), request))));
-        return Future.all(replies).map(all -> all.list());
+                .map(PartitionImage::index)
+                .toList();
     }
 
     /** The shard of a partition's coordinator. */
@@ -123,7 +130,7 @@ public final class GroupCoordinators {
         return partition % shardCount;
     }
 
-    private Future<GroupReply> ask(int partition, GroupRequest request) {
+    Future<GroupReply> ask(int partition, GroupRequest request) {
         return bus.askGroup(shardOf(partition, bus.shardCount()), new GroupCall(partition, request))
                 .otherwise(lost -> new GroupReply.Refused(
                         lost instanceof BusException ? Errors.NOT_COORDINATOR : Errors.UNKNOWN_SERVER_ERROR));

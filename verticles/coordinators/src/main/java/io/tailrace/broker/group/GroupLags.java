@@ -3,7 +3,6 @@ package io.tailrace.broker.group;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.ShardSplit;
-import io.tailrace.cluster.bus.GroupReply;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
@@ -12,10 +11,11 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.vertx.core.Future;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -43,53 +43,92 @@ public final class GroupLags {
     /** @param records from the commit to the high watermark; 0 or more */
     public record Lag(String groupId, TopicPartition partition, long committedOffset, long records) {}
 
-    /** One sample, in no order. Never fails; partitions that cannot be asked are left out. */
-    public Future<List<Lag>> sample() {
-        return groups.askAll(new AdminRequest.ListPositions()).compose(this::compare);
-    }
+    /**
+     * @param largest the largest lags, in no order
+     * @param omitted how many smaller lags there are
+     * @param groups how many groups have a lag
+     */
+    public record Sample(List<Lag> largest, long omitted, long groups) {}
 
-    private Future<List<Lag>> compare(List<GroupReply> replies) {
-        List<AdminRequest.Position> positions = new ArrayList<>();
-        for (GroupReply reply : replies) {
-            positions.addAll(
-                    reply.map(AdminRequest.Positions.class, AdminRequest.Positions::positions, error -> List.of()));
+    /**
+     * Takes a sample. It asks one coordinator after the other, so that only a small part of all offsets is copied at a time. Never
+     * fails; partitions that cannot be asked are left out.
+     */
+    public Future<Sample> sample(int maxLags) {
+        Tally tally = new Tally(maxLags);
+        Future<?> done = Future.succeededFuture();
+        for (int partition : groups.ledPartitions()) {
+            done = done.compose(before -> groups.ask(partition, new AdminRequest.ListPositions()))
+                    .map(reply -> reply.map(
+                            AdminRequest.Positions.class,
+                            AdminRequest.Positions::positions,
+                            error -> List.<AdminRequest.Position>of()))
+                    .compose(positions -> findEnds(positions, tally.ends).andThen(found -> tally.add(positions)));
         }
-        ClusterImage image = metadata.image();
-        Map<TopicPartition, Long> ends = new HashMap<>();
-        ShardSplit<ListOffsets.Part, TopicPartition> split = new ShardSplit<>(bus);
-        positions.stream().map(AdminRequest.Position::partition).distinct().forEach(partition -> {
-            int leader = image.partition(partition.topic(), partition.partition())
-                    .map(PartitionImage::leader)
-                    .orElse(PartitionImage.NO_LEADER);
-            image.topic(partition.topic()).filter(topic -> leader == nodeId).ifPresent(topic -> {
-                PartitionKey key = PartitionKey.of(topic, partition.partition());
-                split.add(key, new ListOffsets.Part(key, -1, -1), partition);
-            });
-        });
-        return split.ask(
-                        parts -> new ListOffsets(Isolation.READ_UNCOMMITTED, parts),
-                        ListOffsets.Reply::results,
-                        (partition, result) -> {
-                            if (result.error() == Errors.NONE) {
-                                ends.put(partition, result.offset());
-                            }
-                        },
-                        (partition, error) -> {})
-                .map(asked -> lags(positions, ends));
+        return done.map(all -> new Sample(List.copyOf(tally.largest), tally.lags - tally.largest.size(), tally.groups));
     }
 
-    private static List<Lag> lags(List<AdminRequest.Position> positions, Map<TopicPartition, Long> ends) {
-        List<Lag> lags = new ArrayList<>();
-        for (AdminRequest.Position position : positions) {
-            Long end = ends.get(position.partition());
-            if (end != null) {
-                lags.add(new Lag(
-                        position.groupId(),
-                        position.partition(),
-                        position.offset(),
-                        Math.max(0, end - position.offset())));
+    /** Adds the high watermarks that {@code ends} lacks. */
+    private Future<?> findEnds(List<AdminRequest.Position> positions, Map<TopicPartition, Long> ends) {
+        ClusterImage image = metadata.image();
+        ShardSplit<ListOffsets.Part, TopicPartition> split = new ShardSplit<>(bus);
+        positions.stream()
+                .map(AdminRequest.Position::partition)
+                .filter(partition -> !ends.containsKey(partition))
+                .distinct()
+                .forEach(partition -> {
+                    int leader = image.partition(partition.topic(), partition.partition())
+                            .map(PartitionImage::leader)
+                            .orElse(PartitionImage.NO_LEADER);
+                    image.topic(partition.topic())
+                            .filter(topic -> leader == nodeId)
+                            .ifPresent(topic -> {
+                                PartitionKey key = PartitionKey.of(topic, partition.partition());
+                                split.add(key, new ListOffsets.Part(key, -1, -1), partition);
+                            });
+                });
+        return split.ask(
+                parts -> new ListOffsets(Isolation.READ_UNCOMMITTED, parts),
+                ListOffsets.Reply::results,
+                (partition, result) -> {
+                    if (result.error() == Errors.NONE) {
+                        ends.put(partition, result.offset());
+                    }
+                },
+                (partition, error) -> {});
+    }
+
+    /** The sample so far. */
+    private static final class Tally {
+        private final int maxLags;
+        private final Map<TopicPartition, Long> ends = new HashMap<>();
+        private final PriorityQueue<Lag> largest = new PriorityQueue<>(Comparator.comparingLong(Lag::records));
+        private long lags;
+        private long groups;
+
+        Tally(int maxLags) {
+            this.maxLags = maxLags;
+        }
+
+        /** @param positions of one coordinator, sorted by group */
+        void add(List<AdminRequest.Position> positions) {
+            String lastGroupId = null;
+            for (AdminRequest.Position position : positions) {
+                Long end = ends.get(position.partition());
+                if (end == null) {
+                    continue;
+                }
+                lags++;
+                groups += position.groupId().equals(lastGroupId) ? 0 : 1;
+                lastGroupId = position.groupId();
+                long records = Math.max(0, end - position.offset());
+                if (largest.size() == maxLags && records > largest.element().records()) {
+                    largest.remove();
+                }
+                if (largest.size() < maxLags) {
+                    largest.add(new Lag(position.groupId(), position.partition(), position.offset(), records));
+                }
             }
         }
-        return lags;
     }
 }

@@ -6,7 +6,9 @@ import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.coordinator.CoordinatorHost;
 import io.tailrace.broker.coordinator.HostedCoordinator;
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.ShareStateCall;
+import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.share.ShareStateAnswer;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,7 @@ public final class ShareStateVerticle extends VerticleBase {
 
     private final Bus bus;
     private final MetadataView metadata;
+    private final Function<ClusterImage, ConfigLayers> layers;
     private final int nodeId;
     private final Replies replies = new Replies();
 
@@ -43,18 +47,20 @@ public final class ShareStateVerticle extends VerticleBase {
     private ClusterImage seen = ClusterImage.empty("");
 
     @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
-    public ShareStateVerticle(Bus bus, MetadataView metadata, int nodeId) {
+    public ShareStateVerticle(Bus bus, MetadataView metadata, Function<ClusterImage, ConfigLayers> layers, int nodeId) {
         this.bus = bus;
         this.metadata = metadata;
+        this.layers = layers;
         this.nodeId = nodeId;
     }
 
     @Override
     public Future<?> start() {
         host = new CoordinatorHost<>(
-                new CoordinatorHost.Node(nodeId, context, bus, metadata),
+                new CoordinatorHost.Node(nodeId, context, bus, metadata, layers),
                 new CoordinatorHost.Kind<>(
                         Topic.SHARE_GROUP_STATE_TOPIC_NAME,
+                        StateMemory.Kind.SHARE_PARTITIONS,
                         partition -> true,
                         ShareStateRecords.codec(),
                         ShareStateMachine::new),

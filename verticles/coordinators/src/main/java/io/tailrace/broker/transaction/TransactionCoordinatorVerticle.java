@@ -4,6 +4,8 @@ package io.tailrace.broker.transaction;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.transaction.TransactionRules;
 import io.vertx.core.Context;
@@ -11,6 +13,7 @@ import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * The transaction coordinators of this node: the partitions of {@code __transaction_state} that it leads. Each works on the thread of the log shard that its
@@ -22,6 +25,7 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
     public record Ports(
             Bus bus,
             MetadataView metadata,
+            Function<ClusterImage, ConfigLayers> layers,
             int nodeId,
             NodeApis nodes,
             GroupCoordinators groups,

@@ -6,6 +6,7 @@ import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.broker.coordinator.CoordinatorHost;
 import io.tailrace.broker.coordinator.HostedCoordinator;
+import io.tailrace.broker.nodes.StateMemory;
 import io.tailrace.cluster.bus.TransactionCall;
 import io.tailrace.cluster.bus.TransactionReply;
 import io.tailrace.cluster.transaction.TransactionAnswer;
@@ -43,9 +44,10 @@ final class TransactionShard {
         Endings endings = new Endings(
                 vertx, new MarkerWriter(vertx, ports.metadata(), ports.nodeId(), here, ports.nodes()), gate);
         this.host = new CoordinatorHost<>(
-                new CoordinatorHost.Node(ports.nodeId(), context, bus, ports.metadata()),
+                new CoordinatorHost.Node(ports.nodeId(), context, bus, ports.metadata(), ports.layers()),
                 new CoordinatorHost.Kind<>(
                         Topic.TRANSACTION_STATE_TOPIC_NAME,
+                        StateMemory.Kind.TRANSACTIONS,
                         partition -> bus.transactionShardOf(partition) == shard,
                         TransactionRecords.codec(),
                         journal -> new TransactionMachine(ports.rules(), journal)),

@@ -78,7 +78,7 @@ final class Housekeeping {
         long evicted = producers.evicted() - reportedEvictions;
         reportedEvictions = producers.evicted();
         producerMemory.overflowed(evicted);
-        if (evicted > 0 && producerMemory.shouldWarn(nowMs)) {
+        if (evicted > 0 && producerMemory.shouldWarn(nowMs, true)) {
             LOG.warn(
                     "too many producers: a shard remembers at most {} pairs of producer and partition, and evicted {} that were idle for"
                             + " {} ms or more. Their retries can be stored twice. Reuse producers, or raise TAILRACE_HEAP",

@@ -44,6 +44,7 @@ public final class StateMemory implements Shareable {
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicLong overflows = new AtomicLong();
     private final AtomicLong nextWarningMs = new AtomicLong(Long.MIN_VALUE);
+    private final AtomicLong nextOverflowWarningMs = new AtomicLong(Long.MIN_VALUE);
     private volatile long limitBytes;
 
     public StateMemory(Kind kind, long maxBytes) {
@@ -96,9 +97,14 @@ public final class StateMemory implements Shareable {
         overflows.addAndGet(count);
     }
 
-    /** Returns true at most once a minute, so that a flood of requests does not flood the log. */
-    public boolean shouldWarn(long nowMs) {
-        long next = nextWarningMs.get();
-        return nowMs >= next && nextWarningMs.compareAndSet(next, nowMs + WARNING_INTERVAL_MS);
+    /**
+     * Returns true at most once a minute, so that a flood of requests does not flood the log.
+     *
+     * @param isOverflow these warnings have their own minute, so that an early warning does not hide them
+     */
+    public boolean shouldWarn(long nowMs, boolean isOverflow) {
+        AtomicLong due = isOverflow ? nextOverflowWarningMs : nextWarningMs;
+        long next = due.get();
+        return nowMs >= next && due.compareAndSet(next, nowMs + WARNING_INTERVAL_MS);
     }
 }

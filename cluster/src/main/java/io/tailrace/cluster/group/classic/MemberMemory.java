@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.group.classic;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Estimates the heap of the members of classic groups. They are soft state, and need not have reached the log. */
+final class MemberMemory {
+
+    /** A member or a promised member id, with its timer. */
+    private static final int MEMBER_BYTES = 500;
+
+    private static final int PROTOCOL_BYTES = 100;
+
+    private final Map<String, Long> byGroup = new HashMap<>();
+    private long totalBytes;
+
+    long totalBytes() {
+        return totalBytes;
+    }
+
+    /** @param group null if this id no longer names a classic group */
+    void update(String groupId, @Nullable ClassicGroup group) {
+        long bytes = group == null ? 0 : estimate(group);
+        Long former = bytes == 0 ? byGroup.remove(groupId) : byGroup.put(groupId, bytes);
+        totalBytes += bytes - (former == null ? 0 : former);
+    }
+
+    private static long estimate(ClassicGroup group) {
+        long bytes = 0;
+        for (String memberId : group.pendingMemberIds()) {
+            bytes += MEMBER_BYTES + memberId.length();
+        }
+        for (ClassicMember member : group.members()) {
+            bytes += MEMBER_BYTES + 2L * member.memberId().length(); // the id begins with the client id
+            for (ClassicProtocol protocol : member.protocols()) {
+                bytes += PROTOCOL_BYTES + protocol.name().length() + protocol.metadata().length;
+            }
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.coordinator;
+
+import io.tailrace.broker.nodes.StateMemory;
+import io.tailrace.cluster.coordinator.Growth;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rejects requests that would let the coordinators of one topic outgrow their share of the heap. New entries stop first, so that
+ * existing groups can go on growing for a while. Safe from any thread.
+ */
+record StateAdmission(StateMemory memory) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StateAdmission.class);
+
+    /** The rest of the memory is reserved for existing entries. */
+    private static final double NEW_ENTRIES = 0.9;
+
+    /** A node that leads hardly any partition, as after a restart, still accepts this fraction. */
+    private static final double MIN_LED = 0.2;
+
+    private static final double WARNING_LEVEL = 0.8;
+
+    /** Scales the limit, so that this node still has room if it has to lead every partition that it has a replica of. */
+    void follow(TopicImage topic, int nodeId) {
+        long replicas = topic.partitions().stream()
+                .filter(it -> it.replicas().contains(nodeId))
+                .count();
+        long led =
+                topic.partitions().stream().filter(it -> it.leader() == nodeId).count();
+        memory.limitTo(NEW_ENTRIES * Math.max(MIN_LED, (double) led / Math.max(1, replicas)));
+    }
+
+    /** Returns false if the request must be rejected. It asks for the growth only near the limit. */
+    boolean admits(Supplier<Growth> request) {
+        long used = memory.usedBytes();
+        if (used < WARNING_LEVEL * memory.limitBytes()) {
+            return true;
+        }
+        Growth growth = request.get();
+        boolean admits =
+                switch (growth) {
+                    case NONE -> true;
+                    case WITHIN_ENTRY -> used < memory.maxBytes();
+                    case NEW_ENTRY -> used < memory.limitBytes();
+                };
+        if (!admits) {
+            memory.overflowed(1);
+        }
+        if (growth != Growth.NONE && memory.shouldWarn(SteadyClock.nowMs(), !admits)) {
+            LOG.warn(
+                    "too many {}: they take {} MB of heap, and the limit is {} MB. {}. Delete unused ones, shorten their retention, or raise TAILRACE_HEAP",
+                    memory.kind().label(),
+                    used >> 20,
+                    memory.limitBytes() >> 20,
+                    consequence(used));
+        }
+        return admits;
+    }
+
+    private String consequence(long used) {
+        if (used < memory.limitBytes()) {
+            return "New ones will soon be rejected";
+        }
+        return used < memory.maxBytes()
+                ? "New ones get POLICY_VIOLATION"
+                : "New ones, new members and new offsets get POLICY_VIOLATION";
+    }
+}
