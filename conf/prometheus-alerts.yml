@@ -57,6 +57,13 @@ groups:
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} will be full within a day, if it goes on as in the last six hours"
 
+      - alert: TailraceStateNearLimit
+        expr: tailrace_state_bytes / tailrace_state_limit_bytes > 0.8 or increase(tailrace_state_overflows_total[10m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has almost no heap left for {{ $labels.kind }}"
+
       - alert: TailraceDiskSlow
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(tailrace_log_sync_seconds_bucket[5m]))) > 0.25
         for: 10m

@@ -88,6 +88,7 @@ final class MemoryCoordinator<Q, A, F> {
             case CoordinatorEffect.Reply<A> reply -> answer(reply.ticket(), reply.answer());
             case CoordinatorEffect.Refuse<A> refuse -> answer(refuse.ticket(), refuse.error());
             case CoordinatorEffect.WakeAt<A> wake -> wakeAtMs = wake.atMs();
+            case CoordinatorEffect.TooLarge<A> rejected -> {} // the request is refused as well
         }
     }
 

@@ -390,6 +390,7 @@ public final class Broker {
         GroupCoordinatorVerticle.Ports groupPorts = new GroupCoordinatorVerticle.Ports(
                 bus,
                 view,
+                metadata.properties()::layers,
                 config.node().id(),
                 journal -> new GroupMachine(
                         groups.rules(),
@@ -417,7 +418,13 @@ public final class Broker {
         MetadataView view = metadata.view();
         int nodeId = config.node().id();
         TransactionCoordinatorVerticle.Ports transactionPorts = new TransactionCoordinatorVerticle.Ports(
-                bus, view, nodeId, nodes, new GroupCoordinators(bus, view, nodeId), rules);
+                bus,
+                view,
+                metadata.properties()::layers,
+                nodeId,
+                nodes,
+                new GroupCoordinators(bus, view, nodeId),
+                rules);
         return vertx.deployVerticle(new TransactionCoordinatorVerticle(
                         transactionPorts,
                         logs.stream().map(PartitionLogVerticle::context).toList(),

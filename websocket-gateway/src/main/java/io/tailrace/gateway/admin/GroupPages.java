@@ -105,7 +105,7 @@ final class GroupPages {
         return (ask.flag("descending") ? order.reversed() : order).thenComparing(byId);
     }
 
-    private static boolean hasMembers(ListedGroup group) {
+    static boolean hasMembers(ListedGroup group) {
         return !EMPTY.contains(group.groupState());
     }
 

@@ -4,6 +4,7 @@ package io.tailrace.gateway.admin;
 import io.tailrace.gateway.access.Visitor;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +15,16 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Measures the lag of every group in the cluster, for {@link LagHistory}. Belongs to one event loop. */
+/** Measures the lag of the groups for {@link LagHistory}; of very many, those with members first. Belongs to one event loop. */
 public final class LagSampler {
 
     private static final Logger LOG = LoggerFactory.getLogger(LagSampler.class);
+
+    /** The offsets of this many groups are on the heap at a time. */
+    private static final int GROUPS_PER_REQUEST = 200;
+
+    /** The history of a group takes at least a kilobyte, and all may take a sixteenth of the heap. */
+    private static final long MAX_GROUPS = Runtime.getRuntime().maxMemory() / 16 / 1_000;
 
     private final Visitor node;
     private final KafkaApis apis;
@@ -54,13 +61,28 @@ public final class LagSampler {
     }
 
     private Future<Map<String, LagHistory.Point>> sample(long nowMs) {
+        Map<String, LagHistory.Point> points = new HashMap<>();
         return apis.ask(node, 5, new ListGroupsRequestData(), ListGroupsResponseData.class)
                 .compose(response -> {
-                    List<String> shared = ids(response, SharePages::isShared);
-                    List<String> others = ids(response, group -> !SharePages.isShared(group));
+                    List<ListedGroup> groups = response.groups().stream()
+                            .sorted(Comparator.comparing(group -> !GroupPages.hasMembers(group)))
+                            .limit(MAX_GROUPS)
+                            .toList();
                     // Partitions are sampled even without groups, to record the disks of nodes that may go offline.
-                    return Future.all(offsets.committed(node, others), shares.positions(node, shared), stats.sample());
-                })
+                    Future<?> done = stats.sample();
+                    for (int from = 0; from < groups.size(); from += GROUPS_PER_REQUEST) {
+                        List<ListedGroup> some =
+                                groups.subList(from, Math.min(groups.size(), from + GROUPS_PER_REQUEST));
+                        done = done.compose(before -> sample(nowMs, some)).onSuccess(points::putAll);
+                    }
+                    return done.map(points);
+                });
+    }
+
+    private Future<Map<String, LagHistory.Point>> sample(long nowMs, List<ListedGroup> groups) {
+        List<String> shared = ids(groups, SharePages::isShared);
+        List<String> others = ids(groups, group -> !SharePages.isShared(group));
+        return Future.all(offsets.committed(node, others), shares.positions(node, shared))
                 .compose(both -> {
                     Map<String, List<GroupOffsets.Committed>> positions = new HashMap<>(both.resultAt(0));
                     positions.putAll(both.resultAt(1));
@@ -68,11 +90,8 @@ public final class LagSampler {
                 });
     }
 
-    private static List<String> ids(ListGroupsResponseData response, Predicate<ListedGroup> isWanted) {
-        return response.groups().stream()
-                .filter(isWanted)
-                .map(ListedGroup::groupId)
-                .toList();
+    private static List<String> ids(List<ListedGroup> groups, Predicate<ListedGroup> isWanted) {
+        return groups.stream().filter(isWanted).map(ListedGroup::groupId).toList();
     }
 
     private Future<Map<String, LagHistory.Point>> points(
