@@ -43,3 +43,31 @@ test('what cannot be read is named with its place', async () => {
   await assert.rejects(read('a.csv', 'value\na,b\n'), /row 2 has 2 cells/);
   await assert.rejects(read('a.csv', new Uint8Array([118, 10, 233, 10])), /save it as UTF-8/);
 });
+
+test('a field named "value" does not drop the fields beside it', async () => {
+  assert.deepEqual(await read('a.csv', 'sensor,time,value,unit\na,1,21.5,C\n'), [{ value: '{"sensor":"a","time":"1","value":"21.5","unit":"C"}' }]);
+  const line = '{"timestamp":"2026-01-01","value":21.5}';
+  assert.deepEqual(await read('a.jsonl', line), [{ value: line }]);
+  assert.deepEqual(await read('a.csv', 'key,value\na,b\n'), [{ key: 'a', value: 'b', headers: [] }]);
+});
+
+test('numbers keep all digits', async () => {
+  assert.deepEqual(await read('a.json', '[{"id":1234567890123456789, "t": "a, ]\\" "}, 1.10, []]'), [{ value: '{"id":1234567890123456789,"t":"a, ]\\" "}' }, { value: '1.10' }, { value: '[]' }]);
+  assert.deepEqual(await read('a.jsonl', '{"key":1234567890123456789,"value":{"json":{"id":1234567890123456789}}}'), [{ key: '1234567890123456789', value: '{"id":1234567890123456789}', headers: [] }]);
+});
+
+test('the output of consume --json keeps keys and headers', async () => {
+  const line = '{"partition":0,"offset":3,"time":"2026-01-01T00:00:00Z","key":"a","value":{"base64":"/w=="},"headers":{"h":"x"}}';
+  assert.deepEqual(await read('a.jsonl', line), [{ key: 'a', value: new Uint8Array([255]), headers: [['h', 'x']] }]);
+});
+
+test('CR ends a line, and empty rows are no records', async () => {
+  assert.deepEqual(await read('a.csv', 'a,b\r1,"x\ry"\r,\r'), [{ value: '{"a":"1","b":"x\\ry"}' }]);
+  assert.deepEqual(await read('a.jsonl', '1\r2\r'), [{ value: '1' }, { value: '2' }]);
+});
+
+test('columns of one name are rejected, except those that this page adds', async () => {
+  await assert.rejects(read('a.csv', 'a,b,a\n1,2,3\n'), /two columns are named "a"/);
+  const fields = [['value', () => 'a field']];
+  assert.deepEqual(await read('a.csv', csvHead(fields), csvRecord(RECORDS[0], fields)), [{ key: '=1+2', value: '+44 1', headers: [] }]);
+});

@@ -47,11 +47,11 @@ export async function* csvRows(parts) {
         if (quoted && before === '"') text += '"'; // two of them mean one
         inside = quoted = true;
       } else if (character === separator) end();
-      else if (character === '\n') {
+      else if (character === '\n' || character === '\r') {
         end();
         if (row.length > 1 || row[0] !== null) yield row;
         row = [];
-      } else if (character !== '\r') text += character;
+      } else text += character;
       before = character;
     }
   }

@@ -6,6 +6,13 @@ import { csvLine, csvRows } from './csv.js';
 
 const FIELDS = ['partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
 const BASE64 = 'base64:';
+const CONTENT = ['key', 'value', 'headers'];
+
+/** Where and when a record was stored, as this page and `consume --json` write it. */
+const PLACE = ['topic', 'partition', 'offset', 'timestamp', 'time'];
+
+/** The tokens of valid JSON. */
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 const utf8 = new TextEncoder();
 
 /** A record as a line of JSON, as the gateway's protocol has it. */
@@ -62,7 +69,7 @@ async function* texts(file) {
 async function* lines(parts) {
   let rest = '';
   for await (const part of parts) {
-    const found = (rest + part).split(/\r?\n/);
+    const found = (rest + part).split(/[\r\n]/);
     rest = found.pop();
     yield* found.filter((line) => line.trim() !== '');
   }
@@ -76,11 +83,33 @@ async function* fromJson(parts, document) {
   for await (const line of lines(parts)) {
     number++;
     if (whole || (number === 1 && document && !isWhole(line))) whole += `${line}\n`;
-    else yield record(parsed(line, `line ${number}`), line);
+    else yield record(line, `line ${number}`);
   }
   if (!whole) return;
-  const value = parsed(whole, 'the file');
-  for (const one of Array.isArray(value) ? value : [value]) yield record(one, JSON.stringify(one));
+  const items = Array.isArray(parsed(whole, 'the file')) ? children(whole) : [whole.match(TOKENS).join('')];
+  for (const [i, item] of items.entries()) yield record(item, `item ${i + 1}`);
+}
+
+/** Splits a valid JSON array into the texts of its items, or an object into names and values in turn. JSON.parse would round large numbers. */
+function children(json) {
+  const found = [];
+  let child = '';
+  let depth = 0;
+  for (const [token] of json.matchAll(TOKENS)) {
+    if (token === '}' || token === ']') depth--;
+    if (depth > 1 || (depth === 1 && token !== ',' && token !== ':')) child += token;
+    else if (child) {
+      found.push(child);
+      child = '';
+    }
+    if (token === '{' || token === '[') depth++;
+  }
+  return found;
+}
+
+/** Returns [name, JSON text] for each field of a valid JSON object. */
+function entries(json) {
+  return children(json).flatMap((text, i, all) => (i % 2 ? [[JSON.parse(all[i - 1]), text]] : []));
 }
 
 function isWhole(line) {
@@ -99,43 +128,71 @@ function parsed(line, where) {
   }
 }
 
-function record(it, line) {
-  const isOurs = it && typeof it === 'object' && !Array.isArray(it) && 'value' in it && Object.keys(it).every((name) => FIELDS.includes(name));
-  if (!isOurs) return { value: line };
-  return { key: bytes(it.key), value: bytes(it.value), headers: headers(it.headers) };
+/** Returns true if these fields describe a record, so that storing only key, value and headers drops nothing of the user's. */
+function describesRecord(names) {
+  const known = names.includes('partition') && names.includes('offset') ? [...CONTENT, ...PLACE] : CONTENT;
+  return names.includes('value') && names.every((name) => known.includes(name));
 }
 
-function headers(list) {
-  return (list ?? []).map(([name, it]) => [name, bytes(it)]);
+function record(json, where) {
+  const it = parsed(json, where);
+  if (!it || typeof it !== 'object' || !describesRecord(Object.keys(it))) return { value: json };
+  const fields = Object.fromEntries(entries(json));
+  return { key: bytes(fields.key, where), value: bytes(fields.value, where), headers: headers(fields.headers, where) };
+}
+
+/** Reads an object, or a list of pairs, in which names can repeat. */
+function headers(json, where) {
+  const it = parsed(json ?? 'null', `"headers" of ${where}`);
+  if (it === null) return [];
+  const isPair = (pair) => Array.isArray(pair) && pair.length === 2 && typeof pair[0] === 'string';
+  if (Array.isArray(it) ? !it.every(isPair) : typeof it !== 'object') throw new Error(`"headers" of ${where} must be an object, or pairs such as [["name","value"]]`);
+  const pairs = Array.isArray(it) ? children(json).map((pair, i) => [it[i][0], children(pair)[1]]) : entries(json);
+  return pairs.map(([name, text]) => [name, bytes(text, where)]);
 }
 
 /** Returns a string, bytes or null. Any other JSON value stands for its own JSON text. */
-function bytes(it) {
-  if (it === null || it === undefined || typeof it === 'string') return it ?? null;
-  const [[form, inner] = [], ...more] = Object.entries(it);
-  if (more.length === 0 && form === 'base64' && typeof inner === 'string') return decoded(inner);
-  return JSON.stringify(more.length === 0 && form === 'json' ? inner : it);
+function bytes(json, where) {
+  const it = JSON.parse(json ?? 'null');
+  if (it === null || typeof it === 'string') return it;
+  const form = Object.keys(it).length === 1 && Object.keys(it)[0];
+  if (form === 'base64' && typeof it.base64 === 'string') return decoded(it.base64, where);
+  return form === 'json' ? children(json)[1] : json;
 }
 
-function decoded(text) {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+function decoded(text, where) {
+  try {
+    return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+  } catch {
+    throw new Error(`${where} has invalid Base64`);
+  }
 }
 
 async function* fromCsv(parts) {
   let names = null;
+  let holdsRecords;
   let number = 0;
   for await (const cells of csvRows(parts)) {
-    number++;
+    const where = `row ${++number}`;
+    if (cells.every((it) => it === null)) continue; // spreadsheets save formatted empty rows
     if (!names) {
       names = cells.map((one, i) => one ?? `column ${i + 1}`);
+      // The further columns of a saved file repeat fields of the value.
+      const isSaved = FIELDS.every((name, i) => names[i] === name);
+      const seen = new Set();
+      const repeated = names.find((name) => seen.has(name) || !seen.add(name));
+      if (!isSaved && repeated !== undefined) throw new Error(`two columns are named "${repeated}"; rename one`);
+      holdsRecords = isSaved || describesRecord(names);
       continue;
     }
-    if (cells.length > names.length) throw new Error(`row ${number} has ${cells.length} cells, and the first row names ${names.length}`);
-    const row = Object.fromEntries(names.map((name, i) => [name, cells[i] ?? null]));
-    yield names.includes('value') ? { key: unmarked(row.key), value: unmarked(row.value), headers: headers(row.headers && parsed(row.headers, `"headers" of row ${number}`)) } : { value: JSON.stringify(row) };
+    if (cells.length > names.length) throw new Error(`${where} has ${cells.length} cells, and the first row names ${names.length}`);
+    const cell = (name) => cells[names.indexOf(name)];
+    yield holdsRecords
+      ? { key: unmarked(cell('key'), where), value: unmarked(cell('value'), where), headers: headers(cell('headers') || null, where) }
+      : { value: JSON.stringify(Object.fromEntries(names.map((name, i) => [name, cells[i] ?? null]))) };
   }
 }
 
-function unmarked(it) {
-  return it?.startsWith(BASE64) ? decoded(it.slice(BASE64.length)) : it ?? null;
+function unmarked(it, where) {
+  return it?.startsWith(BASE64) ? decoded(it.slice(BASE64.length), where) : it ?? null;
 }

@@ -101,7 +101,7 @@ export function load(topic, wrote) {
   });
   ask({
     title: `Write a file to ${topic}`,
-    text: 'JSON lines or CSV as this page saves them; of other files, each line or row becomes a value.',
+    text: 'JSON lines or CSV as this page saves them, or the output of consume --json; of other files, each line or row becomes a value.',
     fields: [field('File', input), first, progress],
     action: 'Write',
     submit: async () => {

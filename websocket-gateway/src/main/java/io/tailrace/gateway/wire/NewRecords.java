@@ -20,6 +20,10 @@ final class NewRecords {
     private NewRecords() {}
 
     static NewRecord of(JsonFields fields) {
+        // JSON.stringify omits an undefined value, which must not become a tombstone.
+        if (!fields.object().containsKey("value")) {
+            throw new BadFrameException("\"value\" is missing; send null to delete the key on a compacted topic");
+        }
         int partition =
                 fields.has("partition") ? JsonFields.partition(fields.any("partition")) : NewRecord.ANY_PARTITION;
         List<NewRecord.Header> headers = new ArrayList<>();
