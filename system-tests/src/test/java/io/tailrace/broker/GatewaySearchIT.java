@@ -104,7 +104,8 @@ final class GatewaySearchIT {
     @Test
     void readsLittleMoreThanThereIs() throws Exception {
         for (String order : List.of("newest", "oldest")) {
-            List<JsonObject> answers = search("{\"filter\":{\"key\":\"nobody\"},\"order\":\"" + order + "\"}");
+            List<JsonObject> answers =
+                    search("{\"filter\":{\"headers\":{\"of\":\"nobody\"}},\"order\":\"" + order + "\"}");
             assertThat(answers.stream()
                             .mapToLong(answer -> answer.getLong("read"))
                             .sum())

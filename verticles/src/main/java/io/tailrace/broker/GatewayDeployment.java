@@ -22,10 +22,12 @@ import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.http.NotReadyException;
+import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
+import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -53,9 +55,13 @@ final class GatewayDeployment {
 
     private static final Logger LOG = LoggerFactory.getLogger(GatewayDeployment.class);
 
+    /** The directory of the key indexes. No partition can have this name, so all releases skip it when they look for logs. */
+    private static final String KEY_INDEXES = "key-indexes";
+
     private final Vertx vertx;
     private final BrokerConfig config;
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
+    private final AtomicReference<@Nullable KeyIndexes> indexes = new AtomicReference<>();
     private final List<GatewayVerticle> loops = new CopyOnWriteArrayList<>();
 
     GatewayDeployment(Vertx vertx, BrokerConfig config) {
@@ -95,6 +101,14 @@ final class GatewayDeployment {
                 http.compresses(),
                 http.developmentTopic(),
                 door.tls());
+        KeyIndexes keys = new KeyIndexes(
+                vertx,
+                peers.logs(),
+                metadata,
+                new RealDisk(),
+                config.storage().dirs().getFirst().resolve(KEY_INDEXES),
+                config.storage().minFreeBytes());
+        indexes.set(keys);
         GatewayPorts ports = new GatewayPorts(
                 new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry())),
                 metadata,
@@ -104,6 +118,7 @@ final class GatewayDeployment {
                 new Visitor(NodeApis.NODE, "", door.access()),
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
+                keys,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
                 new HttpNewcomers(DescriptorReserve.ofThisProcess()),
                 new GatewayPorts.Telling(
@@ -162,7 +177,9 @@ final class GatewayDeployment {
 
     Future<Void> stop() {
         String id = deployed.get();
-        return id == null ? Future.succeededFuture() : vertx.undeploy(id);
+        KeyIndexes keys = indexes.getAndSet(null);
+        return (id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
+                .eventually(() -> keys == null ? Future.succeededFuture() : keys.close());
     }
 
     private static KafkaSockets.Loop kafkaLoop(KafkaWebSockets.Loop loop) {

@@ -8,6 +8,7 @@ import io.tailrace.gateway.admin.KafkaApis;
 import io.tailrace.gateway.admin.LagHistory;
 import io.tailrace.gateway.admin.NodeHistory;
 import io.tailrace.gateway.admin.Traffic;
+import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.registry.SchemaRegistry;
@@ -35,6 +36,7 @@ public record GatewayPorts(
         Visitor node,
         PublishSessions sessions,
         TailReaders tails,
+        KeyIndexes keys,
         KafkaSockets kafka,
         Handler<HttpConnection> newcomers,
         Telling telling) {

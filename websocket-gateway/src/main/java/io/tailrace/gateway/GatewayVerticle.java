@@ -59,11 +59,11 @@ public final class GatewayVerticle extends VerticleBase {
                 WORKERS, Math.max(2, Runtime.getRuntime().availableProcessors()));
         workers = pool;
         Later later = later();
-        LogReads reads = new LogReads(ports.logs(), ports.metadata(), pool, later);
+        LogReads reads = new LogReads(ports.logs(), ports.keys(), ports.metadata(), pool, later);
         EventLoopServices loop = new EventLoopServices(
                 vertx,
                 reads,
-                new LogSearch(ports.logs(), pool),
+                new LogSearch(ports.logs(), ports.keys(), pool),
                 new Tails(ports.tails(), ports.logs(), pool, later),
                 new Publisher(ports.logs()),
                 new Growth(context, ports.metadata()),

@@ -4,6 +4,7 @@ package io.tailrace.gateway.http;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.From;
@@ -14,6 +15,7 @@ import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ResumeToken;
 import io.tailrace.gateway.stream.Outlet;
 import io.tailrace.gateway.stream.SubscriptionHost;
+import io.tailrace.gateway.wire.ServerFrames;
 import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Streams records as server-sent events. It uses no credit: the gateway reads records only as fast as the connection accepts them.
@@ -69,6 +72,8 @@ final class EventStream implements Outlet, Pulsed {
 
     /** Whether the stream ends after the pending output. */
     private boolean ending;
+
+    private @Nullable Older older;
 
     EventStream(
             HttpServerResponse response,
@@ -125,12 +130,27 @@ final class EventStream implements Outlet, Pulsed {
     }
 
     @Override
+    public void history(Older found) {
+        older = found;
+    }
+
+    @Override
+    public void advanced(Map<Integer, Position> positions) {
+        positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
+        event("position", new JsonObject(), mark());
+    }
+
+    @Override
     public void opened(Map<Integer, Position> positions) {
         positions.forEach((partition, position) -> marks.put(partition, new ResumeToken.Mark(partition, position, -1)));
         JsonObject topic = new JsonObject().put("topicId", topicId.toString());
         // Also sends the event under its old name, which clashes with EventSource's own "open" event.
         event("open", topic);
         member.ifPresent(it -> topic.put("member", it.id()));
+        if (older != null) {
+            topic.put("history", ServerFrames.history(older));
+            older = null;
+        }
         event("begin", topic, mark());
     }
 
@@ -182,6 +202,7 @@ final class EventStream implements Outlet, Pulsed {
             drain(0); // a reconnect with the expired token gets the error
         } else if (!isFull()) {
             write(COMMENT);
+            host.reportPositions();
         } else if (!unwritten.isEmpty() && ++idlePulses > MOST_IDLE_PULSES) {
             response.reset().onFailure(lost -> {});
         }

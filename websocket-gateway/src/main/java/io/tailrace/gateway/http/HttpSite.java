@@ -26,6 +26,7 @@ import java.util.Set;
  *  /v1/topics                      {@link TopicsResource}
  *  /v1/topics/:topic/records       {@link RecordsResource}: server-sent events, and POST
  *  /v1/topics/:topic/search        {@link SearchResource}
+ *  /v1/topics/:topic/value         {@link ValueResource}
  *  /v1/topics/:topic/presence      {@link PresenceResource}
  *  /v1/tokens                      {@link TokensResource}
  *  /rest/api/producerMsg           {@link RecordsResource}, in development only
@@ -62,6 +63,7 @@ final class HttpSite {
         new TopicsResource(shared).mount(router);
         new RecordsResource(shared).mount(router, rules.developmentTopic());
         new SearchResource(shared).mount(router);
+        new ValueResource(shared).mount(router);
         new PresenceResource(shared).mount(router);
         new TokensResource(rules.access()).mount(router);
         router.route("/v1/admin/*").handler(HttpSite::withoutToken);

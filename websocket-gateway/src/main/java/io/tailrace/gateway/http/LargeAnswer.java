@@ -2,7 +2,6 @@
 package io.tailrace.gateway.http;
 
 import io.tailrace.cluster.metadata.ClusterImage;
-import io.tailrace.gateway.http.HttpMemory.Share;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -35,19 +34,21 @@ final class LargeAnswer {
 
     /** @param heapBytes the estimated heap for building the response */
     static void send(RoutingContext ctx, long heapBytes, String contentType, Supplier<Future<Buffer>> answer) {
-        HttpServerResponse response = ctx.response();
         HttpMemory.ofThisProcess()
                 .take((ContextInternal) ctx.vertx().getOrCreateContext(), heapBytes)
                 .compose(share -> make(answer)
-                        .compose(body -> write(ctx, share, contentType, body))
+                        .onSuccess(body -> share.shrink(body.length()))
+                        .compose(body -> write(ctx, contentType, body))
                         .onComplete(any -> share.close()))
-                .onFailure(failure -> {
-                    if (response.headWritten()) {
-                        response.reset().onFailure(gone -> {});
-                    } else {
-                        ctx.fail(failure);
-                    }
-                });
+                .onFailure(failure -> fail(ctx, failure));
+    }
+
+    static void fail(RoutingContext ctx, Throwable failure) {
+        if (ctx.response().headWritten()) {
+            ctx.response().reset().onFailure(gone -> {});
+        } else {
+            ctx.fail(failure);
+        }
     }
 
     /** Turns a synchronous exception into a failed future. */
@@ -55,12 +56,12 @@ final class LargeAnswer {
         return Future.succeededFuture().compose(now -> answer.get());
     }
 
-    private static Future<Void> write(RoutingContext ctx, Share share, String contentType, Buffer body) {
+    /** Sends a body for which the caller has reserved memory. */
+    static Future<Void> write(RoutingContext ctx, String contentType, Buffer body) {
         HttpServerResponse response = ctx.response();
         if (response.ended() || response.closed()) {
             return Future.succeededFuture();
         }
-        share.shrink(body.length());
         response.putHeader("content-type", contentType)
                 .putHeader("cache-control", "no-store")
                 .putHeader("content-length", Integer.toString(body.length()));

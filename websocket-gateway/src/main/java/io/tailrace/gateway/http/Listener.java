@@ -99,6 +99,7 @@ public final class Listener {
                 new Reception(rules.access()),
                 Presence.of(vertx, rules.nodeId(), metadata),
                 new RegistryLag(served.registry()),
+                new History(context, served.loop()),
                 rules.compresses() ? new Inflate() : null);
         HttpSite.Rules whom = new HttpSite.Rules(
                 rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());

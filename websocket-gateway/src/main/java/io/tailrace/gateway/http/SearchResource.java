@@ -17,6 +17,7 @@ import io.tailrace.gateway.session.StartPoint;
 import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.wire.SearchScan;
 import io.tailrace.gateway.wire.SearchWish;
+import io.tailrace.gateway.wire.ServerFrames;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -168,19 +169,12 @@ record SearchResource(Shared shared) {
     private static Buffer json(LogSearch.Answer answer, List<Match> matches, Set<Integer> absent, boolean counts) {
         Set<Integer> unread = new TreeSet<>(answer.unread());
         unread.addAll(absent);
-        JsonArray rest = new JsonArray();
-        answer.rest()
-                .forEach(range -> rest.add(new JsonArray()
-                        .add(range.partition())
-                        .add(range.from())
-                        .add(range.until())
-                        .add(range.edgeMs())));
         JsonObject progress = new JsonObject()
                 .put("read", counts ? answer.records() : matches.size())
                 .put("bytes", counts ? answer.bytes() : 0)
                 .put("remaining", answer.remaining())
                 .put("unread", new JsonArray(List.copyOf(unread)))
-                .put("rest", answer.rest().isEmpty() ? null : rest);
+                .put("rest", ServerFrames.rest(answer.rest()));
         List<ByteBuf> parts = new ArrayList<>();
         Buffer text = Buffer.buffer("{\"records\":[");
         for (Match match : matches) {

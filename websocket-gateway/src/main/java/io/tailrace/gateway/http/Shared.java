@@ -27,4 +27,5 @@ record Shared(
         Reception reception,
         Presence presence,
         RegistryLag registry,
+        History history,
         @Nullable Inflate inflate) {}

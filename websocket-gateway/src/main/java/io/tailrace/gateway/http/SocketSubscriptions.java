@@ -220,6 +220,15 @@ final class SocketSubscriptions {
                 });
     }
 
+    /** Members of a group are left out, as they resume at the group's commits. */
+    void reportPositions() {
+        hosts.forEach((id, host) -> {
+            if (!groups.containsKey(id)) {
+                host.reportPositions();
+            }
+        });
+    }
+
     /** The socket takes bytes again. */
     void drained() {
         List.copyOf(hosts.values()).forEach(SubscriptionHost::socketDrained);

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
-import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.gateway.log.LogSearch;
 import io.tailrace.gateway.search.Match;
+import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.search.Range;
-import io.tailrace.gateway.search.SearchPlan;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.From;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.StartPoint;
-import io.tailrace.gateway.session.SubscriptionEvent;
 import io.tailrace.gateway.stream.SubscriptionHost;
 import io.tailrace.gateway.stream.SubscriptionHost.Past;
 import io.tailrace.gateway.wire.SearchScan;
@@ -19,12 +16,10 @@ import io.tailrace.gateway.wire.View;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,88 +29,34 @@ import org.slf4j.LoggerFactory;
  */
 final class SubscriptionStart {
 
-    /** The limits of the backward search. Older records are omitted after the time limit, as a key may be rare or absent. */
-    private static final LogSearch.Bounds BOUNDS = new LogSearch.Bounds(TimeUnit.SECONDS.toNanos(3), 1 << 20);
-
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionStart.class);
 
-    private final Shared shared;
-    private final TopicImage topic;
-    private final View view;
-
-    private SubscriptionStart(Shared shared, TopicImage topic, View view) {
-        this.shared = shared;
-        this.topic = topic;
-        this.view = view;
-    }
+    private SubscriptionStart() {}
 
     /** Opens a subscription with any kind of start. */
     static void open(
             Shared shared, TopicImage topic, List<Integer> partitions, View view, From from, SubscriptionHost host) {
-        if (from instanceof From.Last last) {
-            new SubscriptionStart(shared, topic, view).open(partitions, last.count(), host);
-        } else {
+        if (!(from instanceof From.Last last)) {
             host.open(from.starts(topic.id(), partitions));
+            return;
         }
-    }
-
-    /** Waits for memory for as long as the subscription stays open. */
-    private void open(List<Integer> partitions, int count, SubscriptionHost host) {
-        HttpMemory.ofThisProcess()
-                .take(shared.context(), BOUNDS.heapBytes())
-                .onSuccess(share -> extent(partitions)
-                        .compose(ranges ->
-                                search(ranges, count).onSuccess(found -> open(partitions, ranges, found, host)))
-                        .onComplete(any -> share.close())
-                        .onFailure(lost -> {
-                            LOG.error("no history for a subscriber; topic={}", topic.name(), lost);
-                            host.open(new From.Last(count).starts(topic.id(), partitions));
-                        }))
-                .onFailure(noRoom -> {
-                    if (!host.isClosed()) {
-                        open(partitions, count, host);
-                    }
+        History.Request request =
+                new History.Request(topic, partitions, new SearchScan(view), last.count(), () -> !host.isClosed());
+        shared.history()
+                .newest(request, found -> {
+                    host.history(new Older(found.older(), found.isPartial()));
+                    open(partitions, view, found.ranges(), found.matches(), host);
+                    return Future.succeededFuture();
+                })
+                .onFailure(lost -> {
+                    LOG.error("no history for a subscriber; topic={}", topic.name(), lost);
+                    host.history(new Older(List.of(), true));
+                    host.open(from.starts(topic.id(), partitions));
                 });
     }
 
-    /** Returns the ranges of committed records, omitting partitions that are unavailable. */
-    private Future<List<Range>> extent(List<Integer> partitions) {
-        List<Range> ranges = new ArrayList<>();
-        List<Future<Void>> asked = partitions.stream()
-                .map(partition -> offset(partition, new StartPoint.Earliest())
-                        .compose(first -> offset(partition, new StartPoint.Latest())
-                                .map(end -> {
-                                    if (first >= 0 && end >= 0) {
-                                        ranges.add(new Range(partition, first, end, Range.UNKNOWN));
-                                    }
-                                    return (Void) null;
-                                })))
-                .toList();
-        return Future.all(asked).map(ranges);
-    }
-
-    private Future<Long> offset(int partition, StartPoint start) {
-        return shared.loop()
-                .reads()
-                .locate(PartitionKey.of(topic, partition), start)
-                .map(found -> found instanceof SubscriptionEvent.Located<Buffer> it
-                        ? it.position().offset()
-                        : -1L);
-    }
-
-    private Future<List<Match>> search(List<Range> ranges, int count) {
-        SearchPlan plan = new SearchPlan(true, ranges, count, SearchResource.preferred(topic, view.filter()));
-        return shared.loop()
-                .search()
-                .run(topic, plan, new SearchScan(view), count, BOUNDS)
-                .map(answer -> answer.matches().stream()
-                        .sorted(Comparator.comparingLong(Match::timestampMs)
-                                .thenComparingInt(Match::partition)
-                                .thenComparingLong(Match::offset))
-                        .toList());
-    }
-
-    private void open(List<Integer> partitions, List<Range> ranges, List<Match> found, SubscriptionHost host) {
+    private static void open(
+            List<Integer> partitions, View view, List<Range> ranges, List<Match> found, SubscriptionHost host) {
         Map<Integer, StartPoint> starts = new TreeMap<>();
         partitions.forEach(partition -> starts.put(partition, new StartPoint.Latest()));
         Map<Integer, Long> ends = new HashMap<>();

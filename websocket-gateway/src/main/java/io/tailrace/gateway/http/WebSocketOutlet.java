@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.http;
 
+import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.GapReason;
@@ -15,10 +16,12 @@ import io.tailrace.gateway.wire.View;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The output of one subscription on a WebSocket. A message with records has two parts: the subscription's id, and the encoded records, which
@@ -33,6 +36,7 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     private final String member;
     private final boolean packed;
     private final byte[] head;
+    private @Nullable Older older;
 
     /**
      * @param view the encoding of the delivered records
@@ -51,10 +55,25 @@ final class WebSocketOutlet implements Outlet, GroupSubscription.GroupOutlet {
     }
 
     @Override
+    public void history(Older found) {
+        older = found;
+    }
+
+    @Override
     public void opened(Map<Integer, Position> positions) {
+        writer.send(new ServerFrame.Subscribed(id, tokens(positions), member, Optional.ofNullable(older)));
+        older = null;
+    }
+
+    @Override
+    public void advanced(Map<Integer, Position> positions) {
+        writer.send(new ServerFrame.Advanced(id, tokens(positions)));
+    }
+
+    private Map<Integer, ServerFrame.Token> tokens(Map<Integer, Position> positions) {
         Map<Integer, ServerFrame.Token> tokens = new TreeMap<>();
         positions.forEach((partition, position) -> tokens.put(partition, token(partition, position)));
-        writer.send(new ServerFrame.Subscribed(id, tokens, member));
+        return tokens;
     }
 
     @Override

@@ -3,20 +3,12 @@ package io.tailrace.gateway.http;
 
 import io.netty.buffer.ByteBuf;
 import io.tailrace.cluster.access.GroupedPrincipal;
-import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.access.Visitor;
-import io.tailrace.gateway.decoding.RecordEncoder;
-import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
-import io.tailrace.gateway.decoding.TopicSchemas;
-import io.tailrace.gateway.log.Publisher;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
-import io.tailrace.gateway.session.NewRecord;
 import io.tailrace.gateway.session.PublishEvent;
-import io.tailrace.gateway.session.PublishEvent.Lane;
 import io.tailrace.gateway.session.PublishSession;
 import io.tailrace.gateway.session.PublishSessions;
-import io.tailrace.gateway.session.PublishWindow;
 import io.tailrace.gateway.session.ServerFrame;
 import io.tailrace.gateway.wire.BadFrameException;
 import io.tailrace.gateway.wire.BinaryFrames;
@@ -28,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +46,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     private @Nullable ShareMembers shares;
     private @Nullable SocketPresence presence;
-    private @Nullable PublishWindow window;
+    private @Nullable SocketPublisher publisher;
 
     /** Runs the client's publish session; null if it named none. */
     private @Nullable PublishHost publishing;
@@ -120,12 +111,11 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         return shares;
     }
 
-    private PublishWindow window() {
-        if (window == null) {
-            window = new PublishWindow(
-                    shared.limits().publishRecords(), shared.limits().publishBytes());
+    private SocketPublisher publisher() {
+        if (publisher == null) {
+            publisher = new SocketPublisher(shared, this, publishing);
         }
-        return window;
+        return publisher;
     }
 
     private boolean isShare(long id) {
@@ -201,7 +191,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
 
     private void refuse(BadFrameException bad) {
         if (bad.seq().isPresent()) {
-            publish(new PublishEvent.Refused(bad.seq().getAsLong(), bad.code(), bad.text()));
+            publisher().publish(new PublishEvent.Refused(bad.seq().getAsLong(), bad.code(), bad.text()));
             return;
         }
         // An id in use belongs to the open subscription, which goes on.
@@ -248,10 +238,13 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                 presence().unwatch(it.id());
                 answer(new ServerFrame.Unwatched(it.id()));
             }
-            case ClientFrame.Publish it -> publish(it);
+            case ClientFrame.Publish it -> publisher().publish(it, visitor);
             case ClientFrame.Commit it -> subscriptions().commit(it);
             case ClientFrame.Release it -> subscriptions().release(it);
-            case ClientFrame.Ping it -> answer(new ServerFrame.Pong());
+            case ClientFrame.Ping it -> {
+                answer(new ServerFrame.Pong());
+                reportPositions();
+            }
         }
     }
 
@@ -268,7 +261,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     /** Continues when the future is complete, and reads nothing until then; messages that had been read follow in order. */
-    private void holdUntil(Future<?> done, Runnable next) {
+    void holdUntil(Future<?> done, Runnable next) {
         held = new ArrayList<>();
         socket.pause();
         done.onComplete(any -> {
@@ -343,6 +336,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         entered.ifPresent(it -> {
             PublishHost host = new PublishHost(it.session(), shared, visitor, this);
             publishing = host;
+            publisher = null; // a bad frame before hello can have made one without the session
             host.connect(named.orElseThrow().producerId());
         });
     }
@@ -383,87 +377,11 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         return true;
     }
 
-    private void publish(ClientFrame.Publish frame) {
-        Future<TopicFinder.Found> found = shared.topics()
-                .findOrCreate(frame.topic(), visitor, shared.loop().apis());
-        if (found.isComplete()) {
-            publish(frame, found.result());
-        } else {
-            holdUntil(found, () -> publish(frame, found.result()));
-        }
-    }
-
-    private void publish(ClientFrame.Publish frame, TopicFinder.Found found) {
-        long seq = frame.seq();
-        NewRecord record = frame.record();
-        TopicImage topic = found.topic();
-        String otherKey = visitor.refusalToWrite(record.key(), frame.topic());
-        if (topic == null) {
-            publish(new PublishEvent.Refused(seq, found.error(), found.text(frame.topic())));
-        } else if (otherKey != null) {
-            publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, otherKey));
-        } else if (record.encode() != null) {
-            Future<List<NewRecord>> encoded =
-                    new RecordEncoder(TopicSchemas.of(shared.registry(), topic, visitor)).encode(List.of(record));
-            holdUntil(encoded, () -> publish(frame, found, encoded));
-        } else if (Topic.isInternal(topic.name())) {
-            publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, "an internal topic"));
-        } else if (record.partition() >= topic.partitions().size()) {
-            publish(new PublishEvent.Refused(seq, ErrorCode.UNKNOWN_PARTITION, "no such partition"));
-        } else if (publishing != null) {
-            Lane lane = new Lane(topic.id(), Publisher.partition(topic, record, seq));
-            publish(new PublishEvent.Came(seq, lane, record));
-        } else if (!window().enter(record.bytes())) {
-            answer(ServerFrame.Failed.ofRecord(
-                    seq, ErrorCode.PUBLISH_WINDOW, "too much is under way; wait for answers"));
-        } else {
-            publish(topic, seq, record);
-        }
-    }
-
-    private void publish(ClientFrame.Publish frame, TopicFinder.Found found, Future<List<NewRecord>> encoded) {
-        if (encoded.succeeded()) {
-            publish(
-                    new ClientFrame.Publish(
-                            frame.seq(), frame.topic(), encoded.result().getFirst()),
-                    found);
-            return;
-        }
-        EncodingException why = EncodingException.of(encoded.cause());
-        if (publishing != null && why.code().retriable()) {
-            drain(1_000); // another node may have written the record: a refusal would shift the session's numbers
-        } else {
-            publish(new PublishEvent.Refused(frame.seq(), why.code(), why.text()));
-        }
-    }
-
-    private void publish(PublishEvent event) {
-        if (publishing != null) {
-            publishing.hear(event);
-        } else if (event instanceof PublishEvent.Refused it) {
-            answer(ServerFrame.Failed.ofRecord(it.seq(), it.code(), it.text()));
-        }
-    }
-
-    /** Publishes a record of a client without a session. */
-    private void publish(TopicImage topic, long seq, NewRecord record) {
-        shared.loop().publisher().write(topic, List.of(record)).onSuccess(results -> {
-            window().leave(record.bytes());
-            Publisher.Result result = results.get(0);
-            ErrorCode error = result.error();
-            shared.loop().metrics().published(error == null ? 1 : 0, error == null ? 0 : 1);
-            answer(
-                    error == null
-                            ? new ServerFrame.Published(seq, result.partition(), result.offset(), "")
-                            : ServerFrame.Failed.ofRecord(seq, error, result.text()));
-        });
-    }
-
     /**
      * Sends a response. Responses need no credit, so they would pile up for a client that never reads them. The session therefore stops
      * reading from such a client until it catches up.
      */
-    private void answer(ServerFrame frame) {
+    void answer(ServerFrame frame) {
         if (!socket.isClosed()) {
             writer.send(frame);
             if (writer.isFull() && !deaf) {
@@ -498,6 +416,13 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         } else {
             // If the ping cannot be written, the socket closes, or the silence check above closes it.
             writer.ping();
+            reportPositions();
+        }
+    }
+
+    private void reportPositions() {
+        if (subscriptions != null) {
+            subscriptions.reportPositions();
         }
     }
 

@@ -11,6 +11,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.decoding.RegistryLag;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
+import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.session.ReadOutcome;
 import io.tailrace.gateway.session.StartPoint;
@@ -23,6 +24,7 @@ import io.tailrace.gateway.wire.SharedDecoder;
 import io.tailrace.gateway.wire.View;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.LogSlice;
+import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.buffer.Buffer;
@@ -30,6 +32,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -61,13 +64,23 @@ public final class LogReads {
     private static final int NO_LEADER_EPOCH = -1;
     private static final int LEAST_BYTES = 4096;
 
+    /** A subscriber to keys uses the index if it is this many offsets behind and its last read had fewer matches than the second number. */
+    private static final int FAR_BEHIND = 2_000;
+
+    private static final int FEW_MATCHES = 8;
+
+    /** How long such a subscriber waits for an index that is catching up, before it scans on. */
+    private static final long INDEX_WAIT_MS = 1_000;
+
     private final LogShards logs;
     private final MetadataView metadata;
     private final WorkerExecutor workers;
     private final Backlog backlog;
+    private final KeyIndexes keys;
 
     /** @param later runs a task on this event loop, after the queued ones */
-    public LogReads(LogShards logs, MetadataView metadata, WorkerExecutor workers, Executor later) {
+    public LogReads(LogShards logs, KeyIndexes keys, MetadataView metadata, WorkerExecutor workers, Executor later) {
+        this.keys = keys;
         this.logs = logs;
         this.metadata = metadata;
         this.workers = workers;
@@ -89,7 +102,33 @@ public final class LogReads {
      */
     public Future<ReadOutcome<Buffer>> read(
             PartitionKey partition, Position position, Credit.Grant grant, Form form, BooleanSupplier wanted) {
-        return backlog.read(partition, new Reader(form.view, position, grant), form.latestPerKey, wanted);
+        Future<ReadOutcome<Buffer>> read =
+                backlog.read(partition, new Reader(form.view, position, grant), form.latestPerKey, wanted);
+        Filter filter = form.view.filter();
+        return filter.restrictsKey() ? read.compose(outcome -> skipOtherKeys(partition, filter, outcome)) : read;
+    }
+
+    /**
+     * Extends a chunk up to the next record of the subscriber's keys. The read before it has checked the position for gaps. The last
+     * offset is never skipped, as reading it gives the position its leader epoch.
+     */
+    private Future<ReadOutcome<Buffer>> skipOtherKeys(
+            PartitionKey partition, Filter filter, ReadOutcome<Buffer> outcome) {
+        if (!(outcome instanceof ReadOutcome.Found<Buffer>(Chunk<Buffer> chunk, long end))
+                || chunk.recordCount() >= FEW_MATCHES
+                || end - chunk.next().offset() < FAR_BEHIND) {
+            return Future.succeededFuture(outcome);
+        }
+        KeyQuery query = Objects.requireNonNull(filter.keyQuery(chunk.next().offset(), end, false, 1));
+        return keys.find(partition, query, INDEX_WAIT_MS).map(found -> {
+            long next = found.map(hits -> hits.until() - 1).orElse(query.from());
+            return next <= query.from()
+                    ? outcome
+                    : new ReadOutcome.Found<>(
+                            new Chunk<>(
+                                    chunk.from(), Position.at(next), chunk.recordCount(), chunk.bytes(), chunk.body()),
+                            end);
+        });
     }
 
     private Future<Map<Reader, ReadOutcome<Buffer>>> readTogether(PartitionKey partition, Backlog.Group group) {

@@ -15,6 +15,8 @@ import io.tailrace.gateway.search.SearchPlan.Piece;
 import io.tailrace.gateway.session.Position;
 import io.tailrace.gateway.wire.SearchScan;
 import io.tailrace.gateway.wire.SearchScan.Seen;
+import io.tailrace.log.keys.KeyHits;
+import io.tailrace.log.keys.KeyQuery;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import java.nio.ByteBuffer;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -49,12 +52,34 @@ public final class LogSearch {
     /** The heap that one call takes: records found, a read being unpacked and encoded, and the response. */
     public static final long HEAP_BYTES = 3 * MOST_ANSWER_BYTES;
 
+    /** How long a search waits for an index that is catching up, before it scans the log. */
+    private static final long INDEX_WAIT_MS = 1_000;
+
+    /** Each hit of the index can cost a read, so a piece starts with few. Pieces grow while their hits lie close together. */
+    private static final int FIRST_HITS = 64;
+
+    private static final int MAX_HITS = 4096;
+
+    /** Hits that are at most this many offsets apart share a read. */
+    private static final int NEAR_OFFSETS = 32;
+
     private final LogShards logs;
+    private final KeyIndexes keys;
     private final WorkerExecutor workers;
 
-    public LogSearch(LogShards logs, WorkerExecutor workers) {
+    public LogSearch(LogShards logs, KeyIndexes keys, WorkerExecutor workers) {
         this.logs = logs;
+        this.keys = keys;
         this.workers = workers;
+    }
+
+    /** Waits until the key indexes cover these ranges, and returns false if some do not; see {@link KeyIndexes#find}. Never fails. */
+    public Future<Boolean> awaitIndexes(TopicImage topic, List<Range> ranges, long maxWaitMs) {
+        List<Future<Boolean>> indexes = ranges.stream()
+                .filter(range -> range.from() < range.until())
+                .map(range -> keys.await(PartitionKey.of(topic, range.partition()), range.until(), maxWaitMs))
+                .toList();
+        return Future.all(indexes).map(all -> indexes.stream().allMatch(Future::result));
     }
 
     /**
@@ -140,6 +165,7 @@ public final class LogSearch {
         private final long mostFoundBytes;
         private final Set<Integer> unread = new TreeSet<>();
         private long startedNs = System.nanoTime();
+        private boolean hasRead;
         private long records;
 
         /** The size of the searched records, and the bytes that were read for them. */
@@ -150,12 +176,16 @@ public final class LogSearch {
         /** The size of the JSON of the matches in the plan. */
         private long heldBytes;
 
+        /** The number of hits to request from the index for the next piece. */
+        private int maxHits;
+
         Run(TopicImage topic, SearchPlan plan, SearchScan scan, int wanted, Bounds bounds) {
             this.topic = topic;
             this.plan = plan;
             this.scan = scan;
             this.wanted = wanted;
             this.bounds = bounds;
+            this.maxHits = Math.min(wanted, FIRST_HITS);
             // Each partition holds some matches before the first one is certain, so they share the budget.
             this.mostFoundBytes = Math.max(LEAST_READ_BYTES, bounds.answerBytes() / Math.max(1, plan.partitions()));
         }
@@ -163,11 +193,24 @@ public final class LogSearch {
         Future<Answer> on() {
             Piece piece =
                     plan.next(heldBytes < bounds.answerBytes() ? wanted : 1).orElse(null);
-            if (piece == null || isOver()) {
+            if (piece == null || (hasRead && isOver())) {
                 startedNs = System.nanoTime();
                 return fill(plan.take(wanted), new ArrayList<>(), 0);
             }
-            return new Reading(piece).on().compose(read -> on());
+            hasRead = true;
+            return reading(piece).compose(Reading::on).compose(read -> on());
+        }
+
+        /** Replaces the plan's piece by the index's hits, if the search is for keys and the index covers the piece. */
+        private Future<Reading> reading(Piece piece) {
+            Range range = plan.range(piece);
+            KeyQuery query = scan.filter().keyQuery(range.from(), range.until(), plan.isNewestFirst(), maxHits);
+            if (query == null) {
+                return Future.succeededFuture(new Reading(piece));
+            }
+            return keys.find(PartitionKey.of(topic, piece.partition()), query, INDEX_WAIT_MS)
+                    .map(found -> found.map(hits -> new Reading(piece.partition(), hits))
+                            .orElseGet(() -> new Reading(piece)));
         }
 
         private boolean isOver() {
@@ -216,11 +259,20 @@ public final class LogSearch {
             private long seenBytes;
             private long foundBytes;
             private boolean lost;
+            private int reads;
+
+            /** The only offsets that can match, without those that were read; null if the whole piece is scanned. */
+            private @Nullable NavigableSet<Long> hits;
 
             Reading(Piece piece) {
                 this.piece = piece;
                 this.partition = PartitionKey.of(topic, piece.partition());
                 this.at = Position.at(piece.from());
+            }
+
+            Reading(int partition, KeyHits found) {
+                this(new Piece(partition, found.from(), found.until()));
+                this.hits = new TreeSet<>(found.offsets());
             }
 
             /** Rereads a single record. */
@@ -245,6 +297,11 @@ public final class LogSearch {
                         heldBytes += sizeOf(matches);
                         records += seenRecords;
                         recordBytes += seenBytes;
+                        if (reads > 0 && reads <= FIRST_HITS / 2) {
+                            maxHits = Math.min(MAX_HITS, maxHits * 2);
+                        } else if (reads > FIRST_HITS) {
+                            maxHits = FIRST_HITS;
+                        }
                     }
                     return null;
                 });
@@ -262,10 +319,16 @@ public final class LogSearch {
 
             /** Reads until the piece is complete or too large. */
             private Future<Void> read(long held) {
-                if (lost || at.offset() >= piece.until() || isTooLong()) {
+                if (hits != null) {
+                    hits.headSet(at.offset()).clear();
+                    at = Position.at(hits.isEmpty() ? piece.until() : hits.first());
+                }
+                if (lost || at.offset() >= piece.until() || (hits == null && isTooLong())) {
                     return Future.succeededFuture();
                 }
-                return LogReads.ask(logs, partition, at, new ReadGate(1), 0, bytesTo(piece.until()))
+                reads++;
+                int maxBytes = hits == null ? bytesTo(piece.until()) : bytesFor(hits);
+                return LogReads.ask(logs, partition, at, new ReadGate(1), 0, maxBytes)
                         .compose(result -> take(result, held))
                         .otherwise(failure -> {
                             lost = true;
@@ -281,6 +344,18 @@ public final class LogSearch {
                 }
                 double whole = plan.isNewestFirst() ? 1 + (double) (piece.until() - at.offset()) / seenRecords : 1;
                 return seenBytes * whole > MOST_PIECE_BYTES || foundBytes * whole > mostFoundBytes;
+            }
+
+            /** Returns the size of a read for the first hit and those close behind it. A read of one byte returns one batch. */
+            private int bytesFor(NavigableSet<Long> left) {
+                long last = left.first();
+                for (long hit : left) {
+                    if (hit - last > NEAR_OFFSETS) {
+                        break;
+                    }
+                    last = hit;
+                }
+                return last == left.first() ? 1 : bytesTo(last + 1);
             }
 
             /** Estimates the bytes left in the piece from the records seen so far. */

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The subscribers of one event loop that are at the end of a partition, with any filter. A subscriber costs one write for the
@@ -32,6 +33,9 @@ final class Tail {
 
     /** The position after the last pass that this tail served. */
     private Position position = Position.at(0);
+
+    /** The position after the last pass that all members have got. It is behind {@link #position} during a delivery. */
+    private Position delivered = Position.at(0);
 
     /** The number of that pass, or of the last one before this tail was attached. */
     private long passed;
@@ -87,6 +91,13 @@ final class Tail {
         }
     }
 
+    /** See {@link Tails#served}. */
+    @Nullable
+    Position served(TailMember member, View view) {
+        FilterGroup group = groups.get(view);
+        return group == null || !group.contains(member) ? null : group.served(member, delivered);
+    }
+
     private void forget(View view) {
         groups.remove(view);
         reader.remove(view);
@@ -107,6 +118,7 @@ final class Tail {
         serving = false;
         passed = number;
         pass.left().forEach(this::sendAway);
+        delivered = position;
         for (View view : List.copyOf(fresh)) {
             settle(view);
         }

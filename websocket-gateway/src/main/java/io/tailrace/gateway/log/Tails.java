@@ -71,4 +71,10 @@ public final class Tails {
             tail.leave(member, view);
         }
     }
+
+    /** Returns the position up to which a member has got all its records; null if it is not at the tail. */
+    public @Nullable Position served(TailMember member, PartitionKey partition, View view) {
+        Tail tail = tails.get(partition);
+        return tail == null ? null : tail.served(member, view);
+    }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -59,6 +60,11 @@ public final class SearchPlan {
     /** Returns the next piece to read; empty if the search is complete or has enough matches. */
     public Optional<Piece> next(int wanted) {
         return certain() >= wanted ? Optional.empty() : foremost().map(this::piece);
+    }
+
+    /** Returns the part of a piece's partition that is left to search. */
+    public Range range(Piece next) {
+        return Objects.requireNonNull(ranges.get(next.partition()));
     }
 
     private Piece piece(Range range) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.session;
 
+import io.tailrace.log.keys.KeyQuery;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
@@ -94,5 +95,20 @@ public record Filter(
     /** Returns the filter without its tests of values. */
     public Filter withoutFields() {
         return new Filter(key, keyPrefix, headers, List.of(), keys);
+    }
+
+    /** Returns a look-up for the keys that can match; null if the filter does not restrict the key. */
+    public @Nullable KeyQuery keyQuery(long from, long until, boolean newestFirst, int limit) {
+        if (key != null) {
+            return new KeyQuery(Set.of(key), Set.of(), from, until, newestFirst, limit);
+        }
+        if (keys != null) {
+            return new KeyQuery(keys.keys(), keys.beginnings(), from, until, newestFirst, limit);
+        }
+        return keyPrefix == null ? null : new KeyQuery(Set.of(), Set.of(keyPrefix), from, until, newestFirst, limit);
+    }
+
+    public boolean restrictsKey() {
+        return key != null || keyPrefix != null || keys != null;
     }
 }

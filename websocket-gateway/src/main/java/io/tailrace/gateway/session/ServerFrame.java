@@ -2,6 +2,7 @@
 package io.tailrace.gateway.session;
 
 import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.search.Older;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,13 +46,22 @@ public sealed interface ServerFrame {
      * @param tokens the resume tokens of the partitions with a known start
      * @param member the subscriber's id in presence lists; empty if it is not listed
      */
-    record Subscribed(long id, Map<Integer, Token> tokens, String member) implements ServerFrame {
+    record Subscribed(long id, Map<Integer, Token> tokens, String member, Optional<Older> history)
+            implements ServerFrame {
+
+        /** A subscription that does not begin with history. */
+        public Subscribed(long id, Map<Integer, Token> tokens, String member) {
+            this(id, tokens, member, Optional.empty());
+        }
 
         /** A subscription without presence. */
         public Subscribed(long id, Map<Integer, Token> tokens) {
             this(id, tokens, "");
         }
     }
+
+    /** No record before these positions is left to deliver. */
+    record Advanced(long id, Map<Integer, Token> tokens) implements ServerFrame {}
 
     /** Another partition is read. */
     record Assigned(long id, int partition, Token token) implements ServerFrame {}

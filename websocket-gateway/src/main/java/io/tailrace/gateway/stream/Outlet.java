@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.stream;
 
+import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.GapReason;
 import io.tailrace.gateway.session.PartitionState;
@@ -29,4 +30,10 @@ public interface Outlet {
 
     /** Whether the socket is full. After returning true, the outlet must call {@link SubscriptionHost#socketDrained} when it has room. */
     boolean isFull();
+
+    /** Reports what precedes the history of {@code last}. It is called before {@link #opened}. */
+    void history(Older older);
+
+    /** Reports that no record before these positions is left to deliver. */
+    void advanced(Map<Integer, Position> positions);
 }

@@ -5,6 +5,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.gateway.log.LogReads;
 import io.tailrace.gateway.log.TailMember;
+import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.session.Chunk;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.Pace;
@@ -58,6 +59,12 @@ public final class SubscriptionHost implements TailMember {
     private boolean opened;
     private boolean left;
     private int partitions;
+
+    /** Whether the subscriber was told its start positions. */
+    private boolean confirmed;
+
+    /** The sum of the offsets in the last report of positions, which changes when any of them advances. */
+    private long reportedSum;
 
     /** A subscription that gets every record without delay. */
     public SubscriptionHost(EventLoopServices loop, TopicImage topic, View view, Credit credit, Outlet outlet) {
@@ -122,6 +129,31 @@ public final class SubscriptionHost implements TailMember {
         }
         if (!isFull()) {
             on(new SubscriptionEvent.SocketDrained<>());
+        }
+    }
+
+    /** See {@link Outlet#history}. */
+    public void history(Older older) {
+        outlet.history(older);
+    }
+
+    /**
+     * Tells a subscriber with a filter how far the log was read for it, if that has changed. Otherwise it would resume at its last match,
+     * which retention may have deleted.
+     */
+    public void reportPositions() {
+        if (left || !opened || view.filter().isAll() || outlet.isFull()) {
+            return;
+        }
+        Map<Integer, Position> positions = machine.positions();
+        positions.replaceAll((partition, own) -> {
+            Position served = loop.tails().served(this, key(partition), view);
+            return served != null && served.offset() > own.offset() ? served : own;
+        });
+        long sum = positions.values().stream().mapToLong(Position::offset).sum();
+        if (confirmed && sum != reportedSum) {
+            reportedSum = sum;
+            outlet.advanced(positions);
         }
     }
 
@@ -234,7 +266,13 @@ public final class SubscriptionHost implements TailMember {
         switch (effect) {
             case SubscriptionEffect.Locate<Buffer> it ->
                 loop.reads().locate(key(it.partition()), it.start()).onSuccess(this::on);
-            case SubscriptionEffect.TellOpened<Buffer> it -> outlet.opened(machine.positions());
+            case SubscriptionEffect.TellOpened<Buffer> it -> {
+                Map<Integer, Position> positions = machine.positions();
+                confirmed = true;
+                reportedSum =
+                        positions.values().stream().mapToLong(Position::offset).sum();
+                outlet.opened(positions);
+            }
             case SubscriptionEffect.TellAdded<Buffer> it -> outlet.added(it.partition(), it.position());
             case SubscriptionEffect.ReadAt<Buffer> it ->
                 loop.reads()

@@ -27,7 +27,7 @@ final class BatchScan {
     private static final Logger LOG = LoggerFactory.getLogger(BatchScan.class);
 
     /** The largest decompressed record. A megabyte may expand to a gigabyte, and several records are in memory at a time, in several forms. */
-    private static final int MOST_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
+    static final int MOST_RECORD_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 32, 8 << 20, 1 << 28);
 
     private final BufferSupplier buffers = BufferSupplier.create();
     private final FramedRecord.Wrapper frames = new FramedRecord.Wrapper();

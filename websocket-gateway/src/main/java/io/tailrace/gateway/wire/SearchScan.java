@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /** Looks through stored batches for the records that a search wants. Immutable; {@link #run} is for workers. */
 public final class SearchScan {
 
+    /** The largest record that a scan decompresses. */
+    public static final int MAX_RECORD_BYTES = BatchScan.MOST_RECORD_BYTES;
+
     private final View view;
 
     /** The tests that also hold for values that the client decodes; null if it decodes none. */
@@ -149,5 +152,9 @@ public final class SearchScan {
             writer.add(record, ChunkWriter.payload(record));
             return writer.take(Position.at(record.offset() + 1)).body();
         }
+    }
+
+    public Filter filter() {
+        return view.filter();
     }
 }

@@ -2,6 +2,8 @@
 package io.tailrace.gateway.wire;
 
 import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.search.Older;
+import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.Limits;
 import io.tailrace.gateway.session.ServerFrame;
 import io.vertx.core.json.JsonArray;
@@ -9,6 +11,9 @@ import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the frames of {@code tailrace.v1.json}, except records. */
 public final class ServerFrames {
@@ -40,13 +45,11 @@ public final class ServerFrames {
                 }
                 yield welcome.put("features", new JsonArray(it.features()));
             }
+            case ServerFrame.Advanced it ->
+                type("position").put("id", it.id()).put("positions", positions(it.tokens()));
             case ServerFrame.Subscribed it -> {
-                JsonObject positions = new JsonObject();
-                it.tokens()
-                        .forEach((partition, token) -> positions.put(
-                                Integer.toString(partition),
-                                new JsonObject().put("offset", token.offset()).put("token", token.text())));
-                JsonObject subbed = type("subbed").put("id", it.id()).put("positions", positions);
+                JsonObject subbed = type("subbed").put("id", it.id()).put("positions", positions(it.tokens()));
+                it.history().ifPresent(older -> subbed.put("history", history(older)));
                 yield it.member().isEmpty() ? subbed : subbed.put("member", it.member());
             }
             case ServerFrame.Assigned it ->
@@ -104,6 +107,25 @@ public final class ServerFrames {
             case ServerFrame.Pong it -> type("pong");
             case ServerFrame.Drain it -> type("drain").put("afterMs", it.afterMs());
         };
+    }
+
+    private static JsonObject positions(Map<Integer, ServerFrame.Token> tokens) {
+        JsonObject positions = new JsonObject();
+        tokens.forEach((partition, token) -> positions.put(
+                Integer.toString(partition),
+                new JsonObject().put("offset", token.offset()).put("token", token.text())));
+        return positions;
+    }
+
+    public static JsonObject history(Older older) {
+        return new JsonObject().put("partial", older.isPartial()).put("rest", rest(older.rest()));
+    }
+
+    /** Encodes where a search continues; null if it is complete. */
+    public static @Nullable JsonArray rest(List<Range> ranges) {
+        JsonArray rest = new JsonArray();
+        ranges.forEach(range -> rest.add(JsonArray.of(range.partition(), range.from(), range.until(), range.edgeMs())));
+        return ranges.isEmpty() ? null : rest;
     }
 
     private static JsonObject withMore(JsonObject frame, int more) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.Room;
+import io.tailrace.gateway.search.Older;
+import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.Credit;
 import io.tailrace.gateway.session.ErrorCode;
@@ -53,6 +55,8 @@ final class AsyncApiTest {
                     "5e2d", 1, Limits.defaults(), Optional.empty(), Optional.of(1L), List.of("ws://b:8080/v1/socket")),
             new ServerFrame.Subscribed(1, Map.of(0, TOKEN)),
             new ServerFrame.Assigned(1, 0, TOKEN),
+            new ServerFrame.Advanced(1, Map.of(0, TOKEN)),
+            new ServerFrame.Subscribed(1, Map.of(), "", Optional.of(new Older(List.of(new Range(0, 0, 5, -1)), true))),
             new ServerFrame.Revoked(1, Set.of(0, 1), 5_000),
             new ServerFrame.Committed(1, 2),
             new ServerFrame.SharedRecords(

@@ -33,7 +33,7 @@ final class ExactJsonTest {
         assertThat(value(((ClientFrame.Publish) ClientFrames.parse(publish)).record()))
                 .isEqualTo(document);
 
-        String post = "[{\"key\":\"k\"},{\"value\":{\"json\" : " + document + " }}]";
+        String post = "[{\"key\":\"k\",\"value\":null},{\"value\":{\"json\" : " + document + " }}]";
         assertThat(value(ClientFrames.records(post).get(1))).isEqualTo(document);
     }
 

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log.keys;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.DiskFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+
+/**
+ * An immutable index file for one range of offsets. It refers to no other file and to no position in a segment, so it stays valid when
+ * segments are compacted or stored elsewhere.
+ *
+ * <pre>
+ * file := leaf+, inner node* (the root is last), version i32, leaves i32, last epoch i32, log bytes i64, crc i32
+ * </pre>
+ *
+ * @param until the offset after the last one
+ * @param lastEpoch the leader epoch of the record before {@code until}
+ * @param logBytes the size of the batches that were indexed
+ */
+record Run(long from, long until, int lastEpoch, long logBytes, int leaves, int blocks) {
+
+    private static final int VERSION = 1;
+    private static final int TRAILER_BYTES = 24;
+    private static final Pattern NAME = Pattern.compile("(\\d{1,18})-(\\d{1,18})\\.keys");
+
+    static String name(long from, long until) {
+        return from + "-" + until + ".keys";
+    }
+
+    String name() {
+        return name(from, until);
+    }
+
+    long sizeBytes() {
+        return (long) blocks * Block.BYTES;
+    }
+
+    /** Reads a file's trailer. Returns empty if the file is incomplete, or not a run of this version. */
+    static Optional<Run> load(Disk disk, Path directory, String name) {
+        Matcher range = NAME.matcher(name);
+        if (!range.matches()) {
+            return Optional.empty();
+        }
+        try (DiskFile file = disk.open(directory.resolve(name), Disk.OpenMode.READ)) {
+            long blocks = file.size() / Block.BYTES;
+            ByteBuffer trailer = ByteBuffer.allocate(TRAILER_BYTES);
+            file.read(trailer, blocks * Block.BYTES);
+            Run run = new Run(
+                    Long.parseLong(range.group(1)),
+                    Long.parseLong(range.group(2)),
+                    trailer.getInt(8),
+                    trailer.getLong(12),
+                    trailer.getInt(4),
+                    (int) blocks);
+            return run.trailer().equals(trailer.flip()) ? Optional.of(run) : Optional.empty();
+        }
+    }
+
+    ByteBuffer trailer() {
+        CRC32C crc = new CRC32C();
+        crc.update(toString().getBytes(US_ASCII));
+        return ByteBuffer.allocate(TRAILER_BYTES)
+                .putInt(VERSION)
+                .putInt(leaves)
+                .putInt(lastEpoch)
+                .putLong(logBytes)
+                .putInt((int) crc.getValue())
+                .flip();
+    }
+
+    /** The trailer's checksum covers this text. */
+    @Override
+    public String toString() {
+        return from + " " + until + " " + lastEpoch + " " + logBytes + " " + leaves + " " + blocks;
+    }
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log.keys;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tailrace.log.Batches;
+import io.tailrace.log.disk.SimDisk;
+import io.tailrace.log.disk.StorageException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+final class KeyIndexTest {
+
+    private static final Path DIRECTORY = Path.of("/data/keys");
+    private static final KeyIndex.Config TINY = new KeyIndex.Config(20_000, 400_000, 1 << 20, 0);
+    private static final String LONG = "x".repeat(200);
+
+    private static ByteBuffer bytes(String text) {
+        return ByteBuffer.wrap(text.getBytes(UTF_8));
+    }
+
+    private static KeyQuery newest(String key, long until, int limit) {
+        return new KeyQuery(Set.of(bytes(key)), Set.of(), 0, until, true, limit);
+    }
+
+    static LongStream seeds() {
+        return LongStream.range(0, Long.getLong("tailrace.seeds", 12));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void findsWhatAScanFindsAfterCompactionRetentionTruncationAndCrashes(long seed) {
+        History history = new History(new Random(seed));
+        for (int step = 0; step < 120; step++) {
+            history.step();
+        }
+        assertThat(history.answered).isGreaterThan(200);
+    }
+
+    /** A log as a map from offset to key, and an index that follows it. */
+    private static final class History {
+        private final Random random;
+        private final NavigableMap<Long, String> log = new TreeMap<>();
+        private SimDisk disk = new SimDisk();
+        private KeyIndex index = new KeyIndex(disk, DIRECTORY, TINY);
+        private long start;
+        private long end;
+        private int answered;
+
+        History(Random random) {
+            this.random = random;
+        }
+
+        private String key() {
+            return switch (random.nextInt(8)) {
+                case 0 -> "hot";
+                case 1 -> LONG + random.nextInt(20);
+                case 2 -> "hot".substring(0, random.nextInt(3));
+                case 3 -> "\u00ff\uffff" + random.nextInt(3);
+                default -> "room" + random.nextInt(30) + "/" + random.nextInt(100);
+            };
+        }
+
+        void step() {
+            switch (random.nextInt(24)) {
+                case 0 -> {
+                    Set<String> seen = new HashSet<>();
+                    log.descendingMap().values().removeIf(key -> !seen.add(key));
+                }
+                case 1 -> {
+                    start = random.nextLong(start, (start + end) / 2 + 1);
+                    log.headMap(start).clear();
+                }
+                case 2 -> {
+                    end = random.nextLong((start + end) / 2, end + 1);
+                    log.tailMap(end).clear();
+                    index.reset(start);
+                }
+                case 3, 4 -> {
+                    disk = disk.afterCrash(random);
+                    index = new KeyIndex(disk, DIRECTORY, TINY);
+                }
+                case 5 ->
+                    disk.list(DIRECTORY).stream()
+                            .map(DIRECTORY::resolve)
+                            .findAny()
+                            .ifPresent(file -> disk.flipBit(file, random.nextLong(disk.size(file) * 8)));
+                default -> {
+                    for (int i = random.nextInt(600); i > 0; i--) {
+                        log.put(end, key());
+                        end += random.nextInt(20) == 0 ? 2 : 1; // a transaction marker takes an offset
+                    }
+                }
+            }
+            try {
+                catchUp();
+                for (int i = 0; i < 4 && start < end; i++) {
+                    compare();
+                }
+            } catch (StorageException damaged) {
+                assertThat(damaged.kind()).isEqualTo(StorageException.Kind.CORRUPT);
+                index.reset(start);
+            }
+        }
+
+        private void catchUp() {
+            index.retainFrom(start);
+            ByteBuffer buffer = ByteBuffer.allocate(1 << 16);
+            while (log.ceilingKey(index.endOffset()) != null) {
+                // Reads return whole batches, so the first one can begin before the index's end.
+                long base = Math.max(start, index.endOffset() - random.nextInt(3));
+                MemoryRecordsBuilder batch =
+                        MemoryRecords.builder(buffer.clear(), Compression.NONE, TimestampType.CREATE_TIME, base);
+                log.tailMap(base).entrySet().stream()
+                        .limit(100)
+                        .forEach(it -> batch.appendWithOffset(it.getKey(), Batches.record(0, it.getValue(), null)));
+                index.add(batch.build().buffer());
+            }
+        }
+
+        /** Pages through a random query, and tests the candidates against the log as a reader does. */
+        private void compare() {
+            Set<String> keys = new HashSet<>(List.of(key(), key()));
+            String prefix = random.nextBoolean() ? "absent" : key();
+            Predicate<String> matches = key -> key != null && (keys.contains(key) || key.startsWith(prefix));
+            long from = random.nextLong(start, end);
+            long until = random.nextLong(from, end) + 1;
+            List<Long> expected = log.subMap(from, until).entrySet().stream()
+                    .filter(it -> matches.test(it.getValue()))
+                    .map(Map.Entry::getKey)
+                    .toList();
+            boolean newestFirst = random.nextBoolean();
+            Set<ByteBuffer> wanted = keys.stream().map(KeyIndexTest::bytes).collect(Collectors.toSet());
+            List<Long> found = new ArrayList<>();
+            while (from < until) {
+                KeyQuery query =
+                        new KeyQuery(wanted, Set.of(bytes(prefix)), from, until, newestFirst, 1 + random.nextInt(400));
+                Optional<KeyHits> indexed = index.find(query, end);
+                KeyHits hits = indexed.orElseGet(() -> new KeyHits(
+                        query.from(),
+                        query.until(),
+                        List.copyOf(log.subMap(query.from(), query.until()).keySet())));
+                answered += indexed.isPresent() ? 1 : 0;
+                assertThat(newestFirst ? hits.until() : hits.from()).isEqualTo(newestFirst ? until : from);
+                hits.offsets().stream()
+                        .filter(offset -> matches.test(log.get(offset)))
+                        .forEach(found::add);
+                from = newestFirst ? from : hits.until();
+                until = newestFirst ? hits.from() : until;
+            }
+            assertThat(found.stream().sorted().toList()).isEqualTo(expected);
+        }
+    }
+
+    /** With {@code -Dtailrace.records=10000000} it has a million keys. */
+    @Test
+    void aLookUpReadsOnePathOfEachRunAndNoEntriesOfOtherKeys() {
+        int records = Integer.getInteger("tailrace.records", 400_000);
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(2 << 20, 16 << 20, 1 << 20, 0));
+        Random random = new Random(1);
+        index.add(Batches.at(
+                0,
+                0,
+                Batches.record(0, "user-5-old", ""),
+                Batches.record(0, "user-5-old", ""),
+                Batches.record(0, "user-5-old", "")));
+        for (int size = records / 10; size <= records; size *= 10) {
+            while (index.endOffset() < size) {
+                SimpleRecord[] batch = new SimpleRecord[1000];
+                Arrays.setAll(batch, i -> Batches.record(0, "user-" + random.nextInt(records / 10), ""));
+                index.add(Batches.at(index.endOffset(), 0, batch));
+            }
+            int runs = disk.list(DIRECTORY).size();
+            for (String key : List.of("user-5-old", "user-5-absent")) {
+                long before = disk.reads();
+                KeyHits hits = index.find(newest(key, index.endOffset(), 50), 0).orElseThrow();
+                long reads = disk.reads() - before;
+                System.out.printf(
+                        "records=%d key=%s runs=%d reads=%d indexBytes=%d%n", size, key, runs, reads, disk.usedBytes());
+
+                assertThat(hits)
+                        .isEqualTo(new KeyHits(
+                                0, index.endOffset(), key.endsWith("old") ? List.of(0L, 1L, 2L) : List.of()));
+                assertThat(reads).isLessThanOrEqualTo(3L * runs).isLessThanOrEqualTo(48);
+            }
+        }
+        assertThat(disk.usedBytes()).as("5 %% of records of 200 bytes").isLessThanOrEqualTo(records * 10L);
+    }
+
+    @Test
+    void aPrefixOfMostKeysIsLeftToAScan() {
+        KeyIndex index = new KeyIndex(new SimDisk(), DIRECTORY, new KeyIndex.Config(64 << 20, 16 << 20, 1 << 20, 0));
+        SimpleRecord[] batch = new SimpleRecord[50_000];
+        Arrays.setAll(batch, i -> Batches.record(0, "user-" + i, ""));
+        index.add(Batches.at(0, 0, batch));
+        index.flush();
+
+        assertThat(index.find(new KeyQuery(Set.of(), Set.of(bytes("user-")), 0, 50_000, true, 5), 0))
+                .isEmpty();
+        assertThat(index.find(new KeyQuery(Set.of(), Set.of(bytes("user-4999")), 0, 50_000, true, 2), 0))
+                .contains(new KeyHits(49_998, 50_000, List.of(49_998L, 49_999L)));
+    }
+
+    @Test
+    void aFullDiskStopsTheIndexAndKeepsItsMemoryBounded() {
+        SimDisk disk = new SimDisk();
+        KeyIndex index = new KeyIndex(disk, DIRECTORY, new KeyIndex.Config(1000, 1 << 20, 1 << 20, Long.MAX_VALUE));
+        disk.capacityBytes(1 << 20);
+        SimpleRecord[] batch = new SimpleRecord[100];
+        Arrays.setAll(batch, i -> Batches.record(0, "user-" + i, ""));
+        for (int attempt = 0; attempt < 3; attempt++) {
+            assertThatThrownBy(() -> index.add(Batches.at(0, 0, batch))).isInstanceOf(StorageException.class);
+        }
+
+        assertThat(index.heapBytes()).isLessThan(1200);
+        assertThat(index.find(newest("user-99", 100, 1), 0)).isEmpty();
+        assertThat(index.find(newest("user-1", index.endOffset(), 1), 0)
+                        .orElseThrow()
+                        .offsets())
+                .containsExactly(1L);
+    }
+}

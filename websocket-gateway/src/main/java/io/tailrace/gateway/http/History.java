@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.http;
+
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.log.LogSearch;
+import io.tailrace.gateway.search.Match;
+import io.tailrace.gateway.search.Range;
+import io.tailrace.gateway.search.SearchPlan;
+import io.tailrace.gateway.session.StartPoint;
+import io.tailrace.gateway.session.SubscriptionEvent;
+import io.tailrace.gateway.stream.EventLoopServices;
+import io.tailrace.gateway.wire.SearchScan;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Finds the newest matching records of a topic, for {@code last} and for the value of a key. Only a few searches of one topic run at a
+ * time, so a mass reconnect does not delay other topics. Belongs to one event loop.
+ */
+final class History {
+
+    private static final int MAX_RUNNING_PER_TOPIC = 2;
+
+    /** The time limits of a search. One with an index ends long before its limit, unless the node is overloaded. */
+    private static final long SCAN_NS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long LOOKUP_NS = TimeUnit.SECONDS.toNanos(10);
+
+    /** How long searches wait for a new index. They hold no memory meanwhile. */
+    private static final long INDEX_WAIT_MS = 30_000;
+
+    private static final LogSearch.Bounds MEMORY = new LogSearch.Bounds(0, 1 << 20);
+
+    private final ContextInternal context;
+    private final EventLoopServices loop;
+    private final Map<Uuid, Line> lines = new HashMap<>();
+
+    /** The searches of one topic. The limits on connections and subscriptions bound the queue. */
+    private static final class Line {
+        private final Queue<Promise<Void>> waiting = new ArrayDeque<>();
+        private int running;
+    }
+
+    /**
+     * @param ranges what the available partitions held when the search began
+     * @param matches oldest first. If they did not fit in memory together, none has its encoded record
+     * @param older the ranges that can hold older matches
+     * @param isPartial whether matches can be missing, because time ran out or a partition was unavailable
+     */
+    record Result(List<Range> ranges, List<Match> matches, List<Range> older, boolean isPartial) {}
+
+    /** @param isWanted false if the client has gone; the search then finds nothing */
+    record Request(TopicImage topic, List<Integer> partitions, SearchScan scan, int count, BooleanSupplier isWanted) {}
+
+    History(ContextInternal context, EventLoopServices loop) {
+        this.context = context;
+        this.loop = loop;
+    }
+
+    /** @param consumer uses the result while its memory is reserved */
+    Future<Void> newest(Request request, Function<Result, Future<Void>> consumer) {
+        TopicImage topic = request.topic();
+        return inTurn(topic, () -> extent(request))
+                .compose(ranges -> (request.scan().filter().restrictsKey()
+                                ? loop.search().awaitIndexes(topic, ranges, INDEX_WAIT_MS)
+                                : Future.succeededFuture(false))
+                        .compose(isIndexed ->
+                                inTurn(topic, () -> reserve(request).compose(share -> context.succeededFuture()
+                                        .compose(now -> new Search(request, ranges, isIndexed).run(ranges))
+                                        .onFailure(failure -> share.close())
+                                        .map(result -> Map.entry(share, result))))))
+                .compose(found -> {
+                    found.getKey()
+                            .shrink(found.getValue().matches().stream()
+                                    .mapToLong(History::size)
+                                    .sum());
+                    return context.succeededFuture(found.getValue())
+                            .compose(consumer)
+                            .onComplete(any -> found.getKey().close());
+                });
+    }
+
+    private static long size(Match match) {
+        return match.json() == null ? 0 : match.json().length();
+    }
+
+    private <T> Future<T> inTurn(TopicImage topic, Supplier<Future<T>> work) {
+        Line line = lines.computeIfAbsent(topic.id(), id -> new Line());
+        Promise<Void> turn = context.promise();
+        if (line.running < MAX_RUNNING_PER_TOPIC) {
+            line.running++;
+            turn.complete();
+        } else {
+            line.waiting.add(turn);
+        }
+        return turn.future().compose(now -> work.get()).onComplete(done -> {
+            Promise<Void> next = line.waiting.poll();
+            if (next != null) {
+                context.runOnContext(later -> next.complete());
+            } else if (--line.running == 0) {
+                lines.remove(topic.id());
+            }
+        });
+    }
+
+    /** Waits for memory for as long as the client stays. */
+    private Future<HttpMemory.Share> reserve(Request request) {
+        return HttpMemory.ofThisProcess()
+                .take(context, request.isWanted().getAsBoolean() ? MEMORY.heapBytes() : 0)
+                .recover(noRoom -> reserve(request));
+    }
+
+    /** Returns the ranges of committed records, without the partitions that are unavailable. */
+    private Future<List<Range>> extent(Request request) {
+        List<Range> ranges = new ArrayList<>();
+        if (!request.isWanted().getAsBoolean()) {
+            return Future.succeededFuture(ranges);
+        }
+        return Future.all(request.partitions().stream()
+                        .map(partition -> PartitionKey.of(request.topic(), partition))
+                        .map(partition -> offset(partition, new StartPoint.Earliest())
+                                .compose(first -> offset(partition, new StartPoint.Latest())
+                                        .onSuccess(end -> {
+                                            if (first >= 0 && end >= 0) {
+                                                ranges.add(new Range(partition.partition(), first, end, Range.UNKNOWN));
+                                            }
+                                        })))
+                        .toList())
+                .map(ranges);
+    }
+
+    private Future<Long> offset(PartitionKey partition, StartPoint start) {
+        return loop.reads()
+                .locate(partition, start)
+                .map(found -> found instanceof SubscriptionEvent.Located<Buffer> it
+                        ? it.position().offset()
+                        : -1L);
+    }
+
+    /** Repeats a search where it ended for lack of memory. */
+    private final class Search {
+        private final Request request;
+        private final List<Range> ranges;
+        private final List<Match> matches = new ArrayList<>();
+        private final Set<Integer> unread = new TreeSet<>();
+        private final long deadlineNs;
+        private final int preferred;
+
+        Search(Request request, List<Range> ranges, boolean isIndexed) {
+            // Producers can put a key in any partition, so all are compared. Only a scan, which may not finish, starts
+            // with the usual one.
+            this.preferred = isIndexed
+                    ? -1
+                    : SearchResource.preferred(request.topic(), request.scan().filter());
+            this.request = request;
+            this.ranges = ranges;
+            this.deadlineNs = System.nanoTime() + (isIndexed ? LOOKUP_NS : SCAN_NS);
+        }
+
+        Future<Result> run(List<Range> open) {
+            if (!request.isWanted().getAsBoolean()) {
+                return Future.succeededFuture(result(open));
+            }
+            int wanted = request.count() - matches.size();
+            SearchPlan plan = new SearchPlan(true, open, wanted, preferred);
+            LogSearch.Bounds bounds = new LogSearch.Bounds(deadlineNs - System.nanoTime(), MEMORY.answerBytes());
+            return loop.search()
+                    .run(request.topic(), plan, request.scan(), wanted, bounds)
+                    .compose(answer -> {
+                        boolean isRepeated = !matches.isEmpty();
+                        matches.addAll(answer.matches());
+                        unread.addAll(answer.unread());
+                        if (isRepeated) {
+                            matches.replaceAll(
+                                    it -> new Match(it.partition(), it.offset(), it.timestampMs(), it.bytes(), null));
+                        }
+                        return matches.size() == request.count()
+                                        || answer.rest().isEmpty()
+                                        || deadlineNs - System.nanoTime() <= 0
+                                ? Future.succeededFuture(result(answer.rest()))
+                                : run(answer.rest());
+                    });
+        }
+
+        private Result result(List<Range> rest) {
+            matches.sort(Comparator.comparingLong(Match::timestampMs)
+                    .thenComparingInt(Match::partition)
+                    .thenComparingLong(Match::offset));
+            List<Range> older = new ArrayList<>(rest);
+            older.removeIf(range -> unread.contains(range.partition()));
+            for (Range range : ranges) {
+                if (unread.contains(range.partition())) {
+                    long until = matches.stream()
+                            .filter(it -> it.partition() == range.partition())
+                            .mapToLong(Match::offset)
+                            .min()
+                            .orElse(range.until());
+                    older.add(new Range(range.partition(), range.from(), until, Range.UNKNOWN));
+                }
+            }
+            boolean isPartial = !unread.isEmpty()
+                    || ranges.size() < request.partitions().size()
+                    || (matches.size() < request.count() && !rest.isEmpty());
+            return new Result(ranges, matches, older, isPartial);
+        }
+    }
+}

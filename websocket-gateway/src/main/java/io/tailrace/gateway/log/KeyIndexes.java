@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.log;
+
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.bus.ReadGate;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.gateway.session.Position;
+import io.tailrace.gateway.wire.SearchScan;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.keys.KeyHits;
+import io.tailrace.log.keys.KeyIndex;
+import io.tailrace.log.keys.KeyQuery;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.internal.WorkerPool;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The {@link KeyIndex}es of this node. A partition gets one when it is first read by key here, whichever node leads it. The index follows
+ * the log as a consumer of committed records, so shards and producers know nothing of it.
+ *
+ * <p>All state and all file access belong to one worker thread. Any thread may call the public methods.
+ */
+public final class KeyIndexes {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KeyIndexes.class);
+
+    private static final int READ_BYTES = 1 << 20;
+    private static final int MAX_READS_IN_FLIGHT = 4;
+    private static final long BUFFER_BYTES = 2 << 20;
+    private static final long RUN_BYTES = 16 << 20;
+
+    /** The limit for the buffers of all indexes together. */
+    private static final long MAX_HEAP_BYTES =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 32, BUFFER_BYTES, 64 << 20);
+
+    /** Open indexes catch up this often, so that a look-up has little left to read. */
+    private static final long FOLLOW_MS = 10_000;
+
+    private static final long CLEAN_MS = TimeUnit.MINUTES.toMillis(10);
+    private static final long CLOSE_IDLE_MS = TimeUnit.HOURS.toMillis(1);
+    private static final long DELETE_IDLE_MS = TimeUnit.DAYS.toMillis(7);
+    private static final long NO_TIMER = -1;
+    private static final int NEVER = Integer.MIN_VALUE;
+
+    private final VertxInternal vertx;
+
+    private final ContextInternal context;
+    private final LogShards logs;
+    private final MetadataView metadata;
+    private final Disk disk;
+    private final Path root;
+    private final KeyIndex.Config config;
+    private final Map<PartitionKey, Follower> open = new HashMap<>();
+
+    /** The indexes that wait for their turn to read. */
+    private final Queue<Follower> behind = new ArrayDeque<>();
+
+    private final Promise<Void> drained = Promise.promise();
+    private final long cleanTimer;
+    private long followTimer = NO_TIMER;
+    private int readsInFlight;
+    private long heapBytes;
+    private boolean closed;
+
+    /**
+     * @param root has a directory for each indexed partition; it is created when it is needed
+     * @param minFreeBytes the disk space that indexes leave to the logs
+     */
+    public KeyIndexes(Vertx vertx, LogShards logs, MetadataView metadata, Disk disk, Path root, long minFreeBytes) {
+        this.vertx = (VertxInternal) vertx;
+        WorkerPool pool = this.vertx
+                .createSharedWorkerPool("tailrace-key-index", 1, 1, TimeUnit.MINUTES)
+                .get();
+        this.context = this.vertx
+                .contextBuilder()
+                .withThreadingModel(ThreadingModel.WORKER)
+                .withWorkerPool(pool)
+                .build();
+        this.logs = logs;
+        this.metadata = metadata;
+        this.disk = disk;
+        this.root = root;
+        this.config =
+                new KeyIndex.Config(BUFFER_BYTES, RUN_BYTES, SearchScan.MAX_RECORD_BYTES, minFreeBytes + 2 * RUN_BYTES);
+        this.cleanTimer = context.setPeriodic(CLEAN_MS, due -> clean(System.currentTimeMillis()));
+    }
+
+    /**
+     * Looks up keys, after the index has caught up with the query's range. Completes on the caller's context, and never fails.
+     *
+     * @param maxWaitMs counts from the start of the catch-up, so an index that takes hours to build delays only the first callers
+     * @return empty if the caller must scan the log
+     */
+    public Future<Optional<KeyHits>> find(PartitionKey partition, KeyQuery query, long maxWaitMs) {
+        Promise<Optional<KeyHits>> result = vertx.getOrCreateContext().promise();
+        context.runOnContext(here -> {
+            Follower follower = closed ? null : follower(partition);
+            if (follower == null) {
+                result.complete(Optional.empty());
+            } else {
+                follower.submit(new Request(query, result), maxWaitMs);
+            }
+        });
+        return result.future();
+    }
+
+    /** Waits as {@link #find} does, and returns true if the index covers the offsets before {@code until}. */
+    public Future<Boolean> await(PartitionKey partition, long until, long maxWaitMs) {
+        return find(partition, new KeyQuery(Set.of(), Set.of(), until - 1, until, true, 1), maxWaitMs)
+                .map(Optional::isPresent);
+    }
+
+    /** Stops indexing, and completes when no read is in flight. */
+    public Future<Void> close() {
+        Promise<Void> done = vertx.getOrCreateContext().promise();
+        context.runOnContext(here -> {
+            closed = true;
+            vertx.cancelTimer(cleanTimer);
+            vertx.cancelTimer(followTimer);
+            drained.future().onComplete(done);
+            readOn();
+        });
+        return done.future();
+    }
+
+    private @Nullable Follower follower(PartitionKey partition) {
+        try {
+            Follower follower = open.computeIfAbsent(partition, Follower::new);
+            if (followTimer == NO_TIMER) {
+                followTimer = context.setPeriodic(FOLLOW_MS, due -> follow(System.currentTimeMillis()));
+            }
+            return follower;
+        } catch (StorageException e) {
+            LOG.warn(
+                    "cannot open a key index, so the log is scanned; partition={} cause={}",
+                    partition.topicPartition(),
+                    e.getMessage());
+            return null;
+        }
+    }
+
+    private void follow(long nowMs) {
+        for (Follower follower : List.copyOf(open.values())) {
+            if (follower.isReading) {
+                continue;
+            }
+            if (nowMs - follower.usedMs > CLOSE_IDLE_MS
+                    || follower.partition.in(metadata.image()).isEmpty()) {
+                open.remove(follower.partition);
+                heapBytes -= follower.index.heapBytes();
+                if (follower.partition.in(metadata.image()).isEmpty()) {
+                    delete(root.resolve(name(follower.partition)));
+                }
+            } else {
+                follower.catchUp();
+            }
+        }
+        if (open.isEmpty()) {
+            vertx.cancelTimer(followTimer);
+            followTimer = NO_TIMER;
+        }
+    }
+
+    /** Deletes the indexes of deleted topics and those that nobody uses, and rebuilds those that compaction has made mostly stale. */
+    private void clean(long nowMs) {
+        Set<String> inUse = open.keySet().stream().map(KeyIndexes::name).collect(Collectors.toSet());
+        Set<String> topics = metadata.image().topicNames().keySet().stream()
+                .map(Uuid::toString)
+                .collect(Collectors.toSet());
+        for (String name : disk.list(root)) {
+            boolean exists = topics.contains(name.substring(0, Math.max(0, name.lastIndexOf('.'))));
+            if (!inUse.contains(name) && (!exists || nowMs - disk.modifiedMs(root.resolve(name)) > DELETE_IDLE_MS)) {
+                delete(root.resolve(name));
+            }
+        }
+        if (!open.isEmpty()) {
+            logs.describe()
+                    .onSuccess(nodes -> nodes.forEach((node, shards) ->
+                            shards.forEach(shard -> shard.partitions().forEach(log -> resetIfStale(node, log)))))
+                    .onFailure(e -> LOG.warn("cannot compare the key indexes with their logs", e));
+        }
+    }
+
+    private void resetIfStale(int node, DescribePartitions.Partition log) {
+        Follower follower = open.get(log.key());
+        if (follower != null
+                && log.key()
+                        .in(metadata.image())
+                        .filter(it -> it.leader() == node)
+                        .isPresent()
+                && follower.index.logBytes() > 4 * log.bytes() + RUN_BYTES) {
+            follower.reset(log.logStartOffset());
+        }
+    }
+
+    private void delete(Path directory) {
+        try {
+            disk.list(directory).forEach(file -> disk.delete(directory.resolve(file)));
+            disk.delete(directory);
+        } catch (StorageException e) {
+            LOG.warn("cannot delete the key index {}", directory, e);
+        }
+    }
+
+    private static String name(PartitionKey partition) {
+        return partition.topicId() + "." + partition.partition();
+    }
+
+    private void readOn() {
+        while (!behind.isEmpty() && (closed || readsInFlight < MAX_READS_IN_FLIGHT)) {
+            Follower next = behind.remove();
+            if (closed) {
+                next.stop();
+            } else {
+                readsInFlight++;
+                next.read().onComplete(done -> {
+                    readsInFlight--;
+                    context.runOnContext(later -> readOn());
+                });
+            }
+        }
+        if (closed && readsInFlight == 0) {
+            drained.tryComplete();
+        }
+    }
+
+    private record Request(KeyQuery query, Promise<Optional<KeyHits>> result) {}
+
+    /** Keeps one index up to date, and holds the requests that wait for it. Each subscription or search has at most one for a partition. */
+    private final class Follower {
+        private final PartitionKey partition;
+        private final KeyIndex index;
+
+        /** The requests that arrived before the read in flight began, and after. Only the former can rely on the end that it reports. */
+        private final Map<Request, Long> early = new HashMap<>();
+
+        private final Map<Request, Long> late = new HashMap<>();
+
+        /** The partition's leader epoch when the index was last compared with the log. Only a new leader can truncate committed records. */
+        private int checkedEpoch = NEVER;
+
+        private long emptyUntil;
+        private long usedMs;
+        private long catchUpStartMs;
+        private boolean isReading;
+        private boolean isFailing;
+
+        Follower(PartitionKey partition) {
+            this.partition = partition;
+            this.index = new KeyIndex(disk, root.resolve(name(partition)), config);
+        }
+
+        private int leaderEpoch() {
+            return partition
+                    .in(metadata.image())
+                    .map(PartitionImage::leaderEpoch)
+                    .orElse(KeyIndex.NO_EPOCH);
+        }
+
+        private boolean covers(KeyQuery query) {
+            return checkedEpoch == leaderEpoch() && query.until() <= Math.max(index.endOffset(), emptyUntil);
+        }
+
+        void submit(Request request, long maxWaitMs) {
+            usedMs = System.currentTimeMillis();
+            if (covers(request.query())) {
+                answer(request);
+                return;
+            }
+            catchUp();
+            long leftMs = catchUpStartMs + maxWaitMs - usedMs;
+            if (leftMs <= 0) {
+                answer(request);
+                return;
+            }
+            late.put(request, context.setTimer(leftMs, due -> {
+                if (early.remove(request) != null || late.remove(request) != null) {
+                    answer(request);
+                }
+            }));
+        }
+
+        void catchUp() {
+            if (!isReading) {
+                isReading = true;
+                catchUpStartMs = System.currentTimeMillis();
+                behind.add(this);
+                context.runOnContext(later -> readOn()); // requests that are queued now share the read
+            }
+        }
+
+        Future<?> read() {
+            early.putAll(late);
+            late.clear();
+            int epoch = leaderEpoch();
+            Position at = new Position(index.endOffset(), index.lastEpoch());
+            return context.succeededFuture()
+                    .compose(now -> LogReads.ask(logs, partition, at, new ReadGate(1), 0, READ_BYTES))
+                    .map(result -> apply(at, epoch, result))
+                    .onSuccess(this::onRead)
+                    .onFailure(failure -> {
+                        onFailure(failure);
+                        stop();
+                    });
+        }
+
+        /** Indexes the result of a read. Returns true if the log has more. */
+        private boolean apply(Position at, int epoch, Read.Result result) {
+            ByteBuffer batches = LogReads.copyAndRelease(result.records());
+            if (closed || at.offset() != index.endOffset()) {
+                return true; // the index was reset meanwhile
+            }
+            if (result.error() == Errors.OFFSET_OUT_OF_RANGE || result.diverging() != null) {
+                long start = Math.max(0, result.logStartOffset());
+                reset(start);
+                return !at.equals(Position.at(start));
+            }
+            if (result.error() != Errors.NONE) {
+                return false; // the requests scan, and report the partition as unavailable
+            }
+            long before = index.heapBytes();
+            try {
+                if (!index.retainFrom(result.logStartOffset())) {
+                    emptyUntil = 0;
+                    return true;
+                }
+                checkedEpoch = epoch;
+                emptyUntil = batches.hasRemaining() ? 0 : result.lastStableOffset();
+                index.add(batches);
+            } finally {
+                heapBytes += index.heapBytes() - before;
+            }
+            while (heapBytes > MAX_HEAP_BYTES) {
+                Collections.max(open.values(), Comparator.comparingLong(it -> it.index.heapBytes()))
+                        .flush();
+            }
+            isFailing = false;
+            return index.endOffset() > at.offset() && index.endOffset() < result.lastStableOffset();
+        }
+
+        private void onRead(boolean hasMore) {
+            release(early, request -> !hasMore || covers(request.query()));
+            release(late, request -> covers(request.query()));
+            if (hasMore) {
+                behind.add(this);
+                return;
+            }
+            isReading = false;
+            if (!late.isEmpty()) {
+                catchUp();
+            }
+        }
+
+        void stop() {
+            isReading = false;
+            release(early, any -> true);
+            release(late, any -> true);
+        }
+
+        private void release(Map<Request, Long> waiting, Predicate<Request> isReady) {
+            for (Request request : waiting.keySet().stream().filter(isReady).toList()) {
+                vertx.cancelTimer(Objects.requireNonNull(waiting.remove(request)));
+                answer(request);
+            }
+        }
+
+        private void answer(Request request) {
+            Optional<KeyHits> hits = Optional.empty();
+            try {
+                if (checkedEpoch == leaderEpoch()) {
+                    hits = index.find(request.query(), emptyUntil);
+                }
+            } catch (RuntimeException e) {
+                onFailure(e);
+            }
+            request.result().complete(hits);
+        }
+
+        private void flush() {
+            heapBytes -= index.heapBytes();
+            try {
+                index.flush();
+            } finally {
+                heapBytes += index.heapBytes();
+            }
+        }
+
+        private void reset(long offset) {
+            heapBytes -= index.heapBytes();
+            checkedEpoch = NEVER;
+            emptyUntil = 0;
+            index.reset(offset);
+        }
+
+        private void onFailure(Throwable failure) {
+            if (!isFailing) {
+                LOG.warn(
+                        "a key index failed, so the log is scanned until it is rebuilt; partition={}",
+                        partition.topicPartition(),
+                        failure);
+            }
+            isFailing = true;
+            if (failure instanceof StorageException e && e.kind() != StorageException.Kind.NO_SPACE) {
+                try {
+                    reset(0);
+                } catch (StorageException again) {
+                    LOG.debug("cannot delete the files of a key index", again);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.log;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.cluster.bus.DescribePartitions;
+import io.tailrace.cluster.bus.LogRequest;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.LogRead;
+import io.tailrace.log.LogSlice;
+import io.tailrace.log.disk.RealDisk;
+import io.tailrace.log.keys.KeyQuery;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The index against a log that changes its leader, loses committed records and deletes old ones. */
+@Timeout(120)
+final class KeyIndexesTest {
+
+    private static final PartitionKey PARTITION = new PartitionKey(Uuid.ONE_UUID, "t", 0);
+
+    @TempDir
+    Path dir;
+
+    private final Vertx vertx = Vertx.vertx();
+    private final Log log = new Log();
+
+    @AfterEach
+    void close() {
+        vertx.close().await();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void findsWhatAScanFindsAfterChangesOfLeader(long seed) {
+        Random random = new Random(seed);
+        KeyIndexes indexes = open();
+        for (int step = 0; step < 40; step++) {
+            switch (random.nextInt(6)) {
+                case 0 -> log.elect(random.nextInt(4));
+                case 1 -> log.trim(random.nextInt(3));
+                case 2 -> {
+                    indexes.close().await();
+                    indexes = open();
+                }
+                default -> {}
+            }
+            for (int i = random.nextInt(4); i >= 0; i--) {
+                log.append(random.ints(Log.BATCH, 0, 100_000)
+                        .mapToObj(key -> "k" + key)
+                        .toList());
+            }
+            String prefix = "k" + random.nextInt(1_000, 10_000);
+            KeyQuery query =
+                    new KeyQuery(Set.of(), Set.of(UTF_8.encode(prefix)), log.start, log.keys.size(), true, 1_000);
+
+            assertThat(indexes.find(PARTITION, query, 60_000)
+                            .await()
+                            .orElseThrow()
+                            .offsets())
+                    .isEqualTo(LongStream.range(log.start, log.keys.size())
+                            .filter(offset -> log.keys.get((int) offset).startsWith(prefix))
+                            .boxed()
+                            .toList());
+        }
+    }
+
+    private KeyIndexes open() {
+        return new KeyIndexes(vertx, log, log, new RealDisk(), dir, 0);
+    }
+
+    /** One partition with batches of equal length, which answers reads as a leader does. */
+    private static final class Log implements LogShards, MetadataView {
+        private static final int BATCH = 2_000;
+
+        private final List<String> keys = new ArrayList<>();
+        private final List<Integer> epochs = new ArrayList<>();
+        private long start;
+        private int epoch;
+
+        synchronized void append(List<String> batch) {
+            keys.addAll(batch);
+            epochs.add(epoch);
+        }
+
+        synchronized void elect(int lostBatches) {
+            epoch++;
+            for (int i = 0; i < lostBatches && keys.size() > start; i++) {
+                epochs.removeLast();
+                keys.subList(keys.size() - BATCH, keys.size()).clear();
+            }
+        }
+
+        synchronized void trim(int batches) {
+            start = Math.min(keys.size(), start + (long) batches * BATCH);
+        }
+
+        @Override
+        @SuppressWarnings("unchecked")
+        public synchronized <R> Future<R> ask(PartitionKey partition, LogRequest<R> request) {
+            return Future.succeededFuture(
+                    (R) new Read.Reply(List.of(read(((Read) request).parts().getFirst()))));
+        }
+
+        private Read.Result read(Read.Part part) {
+            long offset = part.fetchOffset();
+            long epochEnd = BATCH
+                    * epochs.stream()
+                            .filter(it -> it <= part.lastFetchedEpoch())
+                            .count();
+            boolean diverges =
+                    part.lastFetchedEpoch() >= 0 && (epochEnd < offset || !epochs.contains(part.lastFetchedEpoch()));
+            Errors error =
+                    !diverges && (offset < start || offset > keys.size()) ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
+            LogRead.Records records = LogRead.Records.empty(offset);
+            if (!diverges && error == Errors.NONE && offset < keys.size()) {
+                int base = (int) (offset / BATCH * BATCH);
+                SimpleRecord[] batch = keys.subList(base, base + BATCH).stream()
+                        .map(key -> new SimpleRecord(0, key.getBytes(UTF_8), null))
+                        .toArray(SimpleRecord[]::new);
+                ByteBuffer bytes = MemoryRecords.withRecords(base, Compression.NONE, epochs.get(base / BATCH), batch)
+                        .buffer();
+                records = new LogRead.Records(
+                        List.of(new LogSlice.OfMemory(bytes, () -> {})), bytes.remaining(), base, (long) base + BATCH);
+            }
+            return new Read.Result(
+                    error,
+                    records,
+                    keys.size(),
+                    keys.size(),
+                    start,
+                    List.of(),
+                    diverges ? new Read.Divergence(0, epochEnd) : null);
+        }
+
+        @Override
+        public Future<Map<Integer, List<DescribePartitions.Reply>>> describe() {
+            return Future.succeededFuture(Map.of());
+        }
+
+        @Override
+        public synchronized ClusterImage image() {
+            ClusterImage none = ClusterImage.empty("a");
+            PartitionImage partition = new PartitionImage(
+                    0, List.of(1), List.of(1), List.of(), List.of(), List.of(), List.of(), 1, epoch, 0);
+            return new ClusterImage(
+                    none.clusterId(),
+                    none.version(),
+                    none.controllerId(),
+                    Map.of("t", new TopicImage("t", Uuid.ONE_UUID, List.of(partition), Map.of())),
+                    Map.of(Uuid.ONE_UUID, "t"),
+                    none.brokers(),
+                    none.brokerConfigs(),
+                    none.groupConfigs(),
+                    none.clientMetricsConfigs(),
+                    none.features(),
+                    none.nextProducerId(),
+                    none.access());
+        }
+
+        @Override
+        public void onChange(Consumer<ClusterImage> listener) {}
+    }
+}
