@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.gateway.access.UserRates;
+import io.tailrace.gateway.log.Revocations;
+import io.tailrace.gateway.presence.Audience;
+import io.tailrace.gateway.presence.Signals;
+import io.tailrace.gateway.stream.EndUsers;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
@@ -61,12 +66,20 @@ final class GatewayDeployment {
     private final Vertx vertx;
     private final BrokerConfig config;
     private final AtomicReference<@Nullable String> deployed = new AtomicReference<>();
-    private final AtomicReference<@Nullable KeyIndexes> indexes = new AtomicReference<>();
+    private final AtomicReference<@Nullable Followers> followers = new AtomicReference<>();
     private final List<GatewayVerticle> loops = new CopyOnWriteArrayList<>();
 
     GatewayDeployment(Vertx vertx, BrokerConfig config) {
         this.vertx = vertx;
         this.config = config;
+    }
+
+    /** The parts that read logs in the background, and must stop before the shards. */
+    private record Followers(KeyIndexes keys, Revocations revocations) {
+        Future<Void> close() {
+            revocations.close();
+            return keys.close();
+        }
     }
 
     /** What there is beside this node. */
@@ -108,17 +121,22 @@ final class GatewayDeployment {
                 new RealDisk(),
                 config.storage().dirs().getFirst().resolve(KEY_INDEXES),
                 config.storage().minFreeBytes());
-        indexes.set(keys);
+        Visitor node = new Visitor(NodeApis.NODE, "", door.access());
+        Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
+        followers.set(new Followers(keys, revocations));
+        int nodeId = config.node().id();
+        EndUsers users = new EndUsers(revocations, new UserRates(), new Signals(vertx, nodeId, metadata), new Audience(vertx, nodeId, metadata));
         GatewayPorts ports = new GatewayPorts(
                 new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry())),
                 metadata,
                 door.access(),
                 peers.apis(),
                 peers.registry(),
-                new Visitor(NodeApis.NODE, "", door.access()),
+ node,
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
-                keys,
+ keys,
+ users,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
                 new HttpNewcomers(DescriptorReserve.ofThisProcess()),
                 new GatewayPorts.Telling(
@@ -177,9 +195,9 @@ final class GatewayDeployment {
 
     Future<Void> stop() {
         String id = deployed.get();
-        KeyIndexes keys = indexes.getAndSet(null);
+        Followers running = followers.getAndSet(null);
         return (id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
-                .eventually(() -> keys == null ? Future.succeededFuture() : keys.close());
+                .eventually(() -> running == null ? Future.succeededFuture() : running.close());
     }
 
     private static KafkaSockets.Loop kafkaLoop(KafkaWebSockets.Loop loop) {

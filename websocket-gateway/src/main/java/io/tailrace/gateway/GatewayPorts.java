@@ -13,6 +13,7 @@ import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.TailReaders;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.PublishSessions;
+import io.tailrace.gateway.stream.EndUsers;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
@@ -37,6 +38,7 @@ public record GatewayPorts(
         PublishSessions sessions,
         TailReaders tails,
         KeyIndexes keys,
+        EndUsers users,
         KafkaSockets kafka,
         Handler<HttpConnection> newcomers,
         Telling telling) {

@@ -68,6 +68,7 @@ public final class GatewayVerticle extends VerticleBase {
                 new Publisher(ports.logs()),
                 new Growth(context, ports.metadata()),
                 ports.apis(),
+                ports.users(),
                 ports.telling().metrics());
         AdminRoutes admin = new AdminRoutes(new AdminRoutes.Ports(
                 config.nodeId(),
@@ -78,7 +79,8 @@ public final class GatewayVerticle extends VerticleBase {
                 ports.telling().lags(),
                 ports.telling().nodes(),
                 ports.node(),
-                pool));
+                pool,
+                ports.users().audience()));
         vertx.setPeriodic(SAMPLE_MS, turn -> admin.sampler().tick());
         Listener.Rules rules = new Listener.Rules(
                 config.nodeId(),

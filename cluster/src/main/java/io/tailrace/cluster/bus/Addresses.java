@@ -15,12 +15,15 @@ public final class Addresses {
     private static final String CONTROLLER = "controller.";
     private static final String GATEWAY = "gateway.";
     private static final String PRESENCE = "presence.";
+    private static final String SIGNALS = "signals.";
+    private static final String AUDIENCE = "audience.";
     private static final String SCHEMAS = "schemas.";
 
     private static final String BACKUP = "backup.";
 
     /** All that is clustered, each with a node's id behind it. */
-    private static final List<String> CLUSTERED = List.of(CONTROLLER, GATEWAY, PRESENCE, SCHEMAS, BACKUP);
+    private static final List<String> CLUSTERED =
+            List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP);
 
     private Addresses() {}
 
@@ -62,6 +65,16 @@ public final class Addresses {
     /** Where a node learns which subscribers of other nodes are present. Clustered; nodes of releases before it have no such address. */
     public static String presence(int node) {
         return PRESENCE + node;
+    }
+
+    /** Where a node receives the signals of pages at other nodes. Clustered; earlier releases have no such address. */
+    public static String signals(int node) {
+        return SIGNALS + node;
+    }
+
+    /** Where a node reports its connected pages. Clustered; earlier releases have no such address. */
+    public static String audience(int node) {
+        return AUDIENCE + node;
     }
 
     /** Where the leader of {@code _schemas} takes changes to the registry. Clustered; nodes of releases before it have no such address. */

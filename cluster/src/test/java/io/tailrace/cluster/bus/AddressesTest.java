@@ -14,6 +14,8 @@ class AddressesTest {
                         Addresses.controller(12),
                         Addresses.gateway(12),
                         Addresses.presence(12),
+                        Addresses.signals(12),
+                        Addresses.audience(12),
                         Addresses.schemas(12),
                         Addresses.backup(12)))
                 .containsExactlyInAnyOrderElementsOf(Addresses.clustered(12))

@@ -55,9 +55,27 @@ public record AccessEvent(
                 "USER",
                 KafkaPrincipal.USER_TYPE + ":" + token.user(),
                 DONE,
-                "reads=" + token.reads() + " writes=" + token.writes() + " topics=" + token.topics()
-                        + (token.keys() == null ? "" : " keys=" + token.keyTexts()) + " until="
-                        + java.time.Instant.ofEpochMilli(token.untilMs()));
+                scope(token) + " until=" + java.time.Instant.ofEpochMilli(token.untilMs()));
+    }
+
+    private static String scope(Token token) {
+        Grant first = token.grants().getFirst();
+        return token.hasFirstFormat()
+                ? "reads=" + first.reads() + " writes=" + first.writes() + " topics=" + token.topics()
+                        + (first.keys() == null ? "" : " keys=" + first.keyTexts())
+                : "name=" + token.name() + " grants=" + token.grants();
+    }
+
+    /** An act of a backend that concerns its own tokens, such as a revocation. */
+    public static AccessEvent ofTokens(Visitor maker, String operation, String details) {
+        return new AccessEvent(
+                maker.principal(),
+                maker.host(),
+                operation,
+                "USER",
+                maker.principal().toString(),
+                DONE,
+                details);
     }
 
     public boolean isDone() {

@@ -11,38 +11,44 @@ import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Base64;
-import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bearer token for a page that cannot log in: a user, an expiry time and limits on access. It is signed with the stored credential of its
- * creator, so it is valid on every node until that password changes.
+ * A bearer token for a page that cannot log in: a user, an expiry time and limits on access. Its signature derives from the stored
+ * credential of its creator, so it is valid on every node until that password changes.
  *
  * @param maker the user that created the token and is responsible for it
- * @param user the user that the bearer acts as
+ * @param user the user whose ACLs apply
+ * @param name the end user, who is known only to the maker; empty for none
+ * @param issuedMs when it was created; 0 if an earlier release created it
  * @param untilMs the expiry time
- * @param topics topic names, where a trailing asterisk marks a prefix; empty for all
- * @param keys the keys of the records that may be read and written; null for all records
+ * @param grants at least one
  * @param data a JSON object that other subscribers see in presence lists
+ * @param rate the records and signals per second that the end user may send to one node; 0 for no limit
  */
 public record Token(
         String maker,
         String user,
+        String name,
+        long issuedMs,
         long untilMs,
-        List<String> topics,
-        boolean reads,
-        boolean writes,
-        @Nullable KeyScope keys,
-        String data) {
+        List<Grant> grants,
+        String data,
+        int rate) {
 
     public static final String NO_DATA = "{}";
 
-    private static final String WHOLE = "*";
+    /** The longest life of a token. A revocation is kept for longer. */
+    public static final long MAX_SECONDS = 86_400;
+
+    /** Holds the revocations. No token can read or write it. */
+    public static final String REVOCATIONS_TOPIC = "__token_revocations";
 
     private static final String TOPICS = "topics";
 
@@ -50,25 +56,59 @@ public record Token(
     private static final String TOPICS_OF_KEYS = "keyTopics";
 
     public Token {
-        topics = List.copyOf(topics);
+        grants = List.copyOf(grants);
     }
 
-    /** A token for all keys. */
-    public Token(String maker, String user, long untilMs, List<String> topics, boolean reads, boolean writes) {
-        this(maker, user, untilMs, topics, reads, writes, null, NO_DATA);
+    /** A token without an end user, with the same limits in all its topics. */
+    public Token(
+            String maker,
+            String user,
+            long untilMs,
+            List<String> topics,
+            boolean reads,
+            boolean writes,
+            @Nullable KeyScope keys,
+            String data) {
+        this(maker, user, "", 0, untilMs, Grant.ofEach(topics, reads, writes, keys), data, 0);
     }
 
-    /** Returns the signed token; empty if its creator has no password that all nodes know. */
+    /** Returns the name that others see as the sender of the bearer's records; empty if the token stands for its maker. */
+    public String sender() {
+        return !name.isEmpty() ? name : user.equals(maker) ? "" : user;
+    }
+
+    /** Returns the name by which its maker revokes the token. */
+    public String holder() {
+        return name.isEmpty() ? user : name;
+    }
+
+    /** Returns true if {@link #seal} can express this token. */
+    public boolean hasFirstFormat() {
+        Grant first = grants.getFirst();
+        return name.isEmpty() && grants.equals(Grant.ofEach(topics(), first.reads(), first.writes(), first.keys()));
+    }
+
+    /** Returns the topics of all grants; empty for all topics. */
+    List<String> topics() {
+        List<String> topics = grants.stream().map(Grant::topic).toList();
+        return topics.equals(List.of(Grant.ANY)) ? List.of() : topics;
+    }
+
+    /** Returns the signed token in the format that all releases read; empty if its creator has no password that all nodes know. */
     public Optional<String> seal(Access access) {
+        Grant first = grants.getFirst();
+        KeyScope keys = first.keys();
         JsonObject fields = new JsonObject()
                 .put("by", maker)
                 .put("user", user)
                 .put("until", untilMs)
-                .put(keys == null ? TOPICS : TOPICS_OF_KEYS, new JsonArray(topics))
-                .put("reads", reads)
-                .put("writes", writes);
+                .put("at", issuedMs)
+                .put(keys == null ? TOPICS : TOPICS_OF_KEYS, new JsonArray(topics()))
+                .put("reads", first.reads())
+                .put("writes", first.writes());
         if (keys != null) {
-            fields.put("keys", texts(keys.keys())).put("beginnings", texts(keys.beginnings()));
+            fields.put("keys", new JsonArray(Grant.texts(keys.keys())))
+                    .put("beginnings", new JsonArray(Grant.texts(keys.beginnings())));
         }
         if (!data.equals(NO_DATA)) {
             fields.put("data", new JsonObject(data));
@@ -78,7 +118,7 @@ public record Token(
     }
 
     /** Verifies and parses a token; empty unless a node of this cluster signed it. It does not check the expiry time. */
-    static Optional<Token> open(String sealed, Access access) {
+    public static Optional<Token> open(String sealed, Access access) {
         int dot = sealed.indexOf('.');
         if (dot < 0) {
             return Optional.empty();
@@ -100,59 +140,67 @@ public record Token(
         return new Token(
                 said.getString("by"),
                 said.getString("user"),
+                "",
+                said.getLong("at", 0L),
                 said.getLong("until"),
-                texts(said, limited ? TOPICS_OF_KEYS : TOPICS),
-                said.getBoolean("reads"),
-                said.getBoolean("writes"),
-                limited ? KeyScope.of(texts(said, "keys"), texts(said, "beginnings")) : null,
-                said.getJsonObject("data", new JsonObject()).encode());
+                Grant.ofEach(
+                        texts(said, limited ? TOPICS_OF_KEYS : TOPICS),
+                        said.getBoolean("reads"),
+                        said.getBoolean("writes"),
+                        limited ? KeyScope.of(texts(said, "keys"), texts(said, "beginnings")) : null),
+                said.getJsonObject("data", new JsonObject()).encode(),
+                0);
     }
 
     private static List<String> texts(JsonObject said, String name) {
         return said.getJsonArray(name).stream().map(String.class::cast).toList();
     }
 
-    private static JsonArray texts(Collection<ByteBuffer> keys) {
-        return new JsonArray(keys.stream()
-                .map(key -> UTF_8.decode(key.duplicate()).toString())
-                .toList());
+    /** Returns true if any grant is limited to some keys. */
+    public boolean hasKeys() {
+        return grants.stream().anyMatch(grant -> grant.keys() != null);
     }
 
-    /** Returns the keys for display, with an asterisk after each prefix. */
-    List<String> keyTexts() {
-        return keys == null
-                ? List.of()
-                : Stream.concat(
-                                texts(keys.keys()).stream(),
-                                texts(keys.beginnings()).stream().map(it -> it + WHOLE))
-                        .map(String::valueOf)
-                        .sorted()
-                        .toList();
+    /** Returns the keys of a topic that the grants together allow to read; null for all records. */
+    @Nullable
+    KeyScope readableKeys(String topic) {
+        Set<ByteBuffer> keys = new HashSet<>();
+        Set<ByteBuffer> prefixes = new HashSet<>();
+        for (Grant grant : grants) {
+            if (grant.covers(AclOperation.READ, topic)) {
+                if (grant.keys() == null || grants.size() == 1) {
+                    return grant.keys();
+                }
+                keys.addAll(grant.keys().keys());
+                prefixes.addAll(grant.keys().beginnings());
+            }
+        }
+        return new KeyScope(keys, prefixes);
+    }
+
+    /** Returns true if the token allows writing to the topic, but not with this key. */
+    boolean excludesKey(byte @Nullable [] key, String topic) {
+        boolean writes = false;
+        for (Grant grant : grants) {
+            if (grant.covers(AclOperation.WRITE, topic)) {
+                if (grant.keys() == null || grant.keys().contains(key)) {
+                    return false;
+                }
+                writes = true;
+            }
+        }
+        return writes;
     }
 
     /** Whether the token allows this operation. The ACLs must allow it too. */
-    boolean covers(AclOperation operation, ResourceType type, String name) {
+    boolean covers(AclOperation operation, ResourceType type, String resource) {
         return switch (type) {
             case TOPIC ->
-                covers(operation) && (topics.isEmpty() || topics.stream().anyMatch(it -> covers(it, name)));
-            case GROUP -> reads && keys == null; // members read and commit the records of all keys
+                !resource.equals(REVOCATIONS_TOPIC) && grants.stream().anyMatch(it -> it.covers(operation, resource));
+            // Members read and commit the records of all keys.
+            case GROUP -> !hasKeys() && grants.stream().anyMatch(Grant::reads);
             default -> false;
         };
-    }
-
-    private boolean covers(AclOperation operation) {
-        return switch (operation) {
-            case READ -> reads;
-            case WRITE -> writes;
-            case DESCRIBE -> true;
-            default -> false;
-        };
-    }
-
-    private static boolean covers(String pattern, String topic) {
-        return pattern.endsWith(WHOLE)
-                ? topic.startsWith(pattern.substring(0, pattern.length() - WHOLE.length()))
-                : topic.equals(pattern);
     }
 
     private static String text(byte[] bytes) {

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tailrace.gateway.session.Filter;
 import io.tailrace.gateway.session.KeyScope;
+import io.tailrace.gateway.session.NewRecord;
 import io.vertx.core.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.Resource;
@@ -23,6 +28,8 @@ public record Visitor(
 
     public static final long FOREVER = Long.MAX_VALUE;
 
+    private static final String SENDER_HEADER = "tailrace.sender";
+
     /** A client without a chosen name. */
     public Visitor(KafkaPrincipal principal, String host, Access access, Optional<Token> token, long untilMs) {
         this(principal, host, access, token, untilMs, "");
@@ -38,22 +45,14 @@ public record Visitor(
         return new Visitor(principal, host == null ? "" : host, access);
     }
 
-    /** Returns the identity of a token's bearer; empty if this cluster did not sign the token. */
-    public static Optional<Visitor> bearing(String sealed, String host, Access access) {
-        return Token.open(sealed, access)
-                .map(token -> new Visitor(
-                        new KafkaPrincipal(KafkaPrincipal.USER_TYPE, token.user()),
-                        host,
-                        access,
-                        Optional.of(token),
-                        token.untilMs()));
-    }
-
-    /** Whether this is a token of the cluster that names keys or data. */
-    public static boolean isLimited(String sealed, Access access) {
-        return Token.open(sealed, access)
-                .filter(token -> token.keys() != null || !token.data().equals(Token.NO_DATA))
-                .isPresent();
+    /** Returns the identity of a verified token's bearer. */
+    public static Visitor bearing(Token token, String host, Access access) {
+        return new Visitor(
+                new KafkaPrincipal(KafkaPrincipal.USER_TYPE, token.user()),
+                host,
+                access,
+                Optional.of(token),
+                token.untilMs());
     }
 
     /** Returns a copy with this name. */
@@ -66,14 +65,19 @@ public record Visitor(
         return name.isEmpty() ? user() : name;
     }
 
-    /** The keys of the records that the visitor may read and write; null for all records. */
-    public @Nullable KeyScope keys() {
-        return token.map(Token::keys).orElse(null);
+    /** The keys of a topic that the visitor may read; null for all records. */
+    public @Nullable KeyScope keys(String topic) {
+        return token.map(it -> it.readableKeys(topic)).orElse(null);
+    }
+
+    /** Returns true if a token limits the visitor to some keys, in any topic. */
+    public boolean isLimitedToKeys() {
+        return token.filter(Token::hasKeys).isPresent();
     }
 
     /** Restricts a filter to the allowed keys. Returns null, and writes an audit event, if none of its keys is allowed. */
     public @Nullable Filter narrowed(Filter filter, String topic) {
-        KeyScope keys = keys();
+        KeyScope keys = keys(topic);
         Filter narrowed = keys == null ? filter : filter.within(keys);
         if (narrowed == null) {
             access.tell(AccessEvent.refusal(this, AclOperation.READ.name(), ResourceType.TOPIC.name(), topic));
@@ -81,10 +85,35 @@ public record Visitor(
         return narrowed;
     }
 
+    /** Returns why the client may not write this record, or null if it may. A denial goes to the audit log. */
+    public @Nullable String refusalToWrite(NewRecord record, String topic) {
+        if (token.isPresent()
+                && record.headers().stream().anyMatch(it -> it.name().equalsIgnoreCase(SENDER_HEADER))) {
+            access.tell(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
+            return "the broker sets the header " + SENDER_HEADER + "; remove it";
+        }
+        return refusalToWrite(record.key(), topic);
+    }
+
+    /** Adds the verified sender to a record, if the token names one. */
+    public NewRecord withSender(NewRecord record) {
+        String sender = token.map(Token::sender).orElse("");
+        if (sender.isEmpty()) {
+            return record;
+        }
+        List<NewRecord.Header> headers = new ArrayList<>(record.headers());
+        headers.add(new NewRecord.Header(SENDER_HEADER, sender.getBytes(UTF_8)));
+        return new NewRecord(record.partition(), record.key(), record.value(), headers, record.encode());
+    }
+
+    /** The end user that the token names; empty for none. */
+    public String endUser() {
+        return token.map(Token::name).orElse("");
+    }
+
     /** Returns why the client may not write this key, or null if it may. A denial goes to the audit log. */
     public @Nullable String refusalToWrite(byte @Nullable [] key, String topic) {
-        KeyScope keys = keys();
-        if (keys == null || keys.contains(key)) {
+        if (token.filter(it -> it.excludesKey(key, topic)).isEmpty()) {
             return null;
         }
         access.tell(AccessEvent.refusal(this, AclOperation.WRITE.name(), ResourceType.TOPIC.name(), topic));
@@ -93,9 +122,14 @@ public record Visitor(
                 : "the token does not open the key of this record";
     }
 
-    /** The name of the user; empty without a login. */
+    /** The name of the end user, else of the user; empty without a login. */
     public String user() {
-        return principal.equals(KafkaPrincipal.ANONYMOUS) ? "" : principal.getName();
+        return !endUser().isEmpty() ? endUser() : principal.equals(KafkaPrincipal.ANONYMOUS) ? "" : principal.getName();
+    }
+
+    /** Distinguishes the end users of one principal. */
+    public String identity() {
+        return endUser().isEmpty() ? principal.toString() : principal + "\n" + endUser();
     }
 
     /** Whether the token has expired. */

@@ -5,6 +5,7 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.log.LogShards;
 import io.tailrace.gateway.log.RecordTimes;
+import io.tailrace.gateway.presence.Audience;
 import io.vertx.core.Future;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonObject;
@@ -35,7 +36,8 @@ public final class AdminRoutes {
             LagHistory lagHistory,
             NodeHistory nodeHistory,
             Visitor node,
-            WorkerExecutor workers) {}
+            WorkerExecutor workers,
+            Audience audience) {}
 
     public AdminRoutes(Ports ports) {
         KafkaApis apis = ports.apis();
@@ -62,6 +64,7 @@ public final class AdminRoutes {
 
         add("GET", "cluster", cluster::cluster);
         add("GET", "traffic", cluster::traffic);
+        add("GET", "pages", new AudiencePage(ports.audience(), ports.metadata())::describe);
         add("GET", "backup", new BackupPage(ports.nodeId(), apis)::status);
         add("GET", "visitor", UserPermissions::visitor);
         add("GET", "brokers/{id}/configs", nodeConfigs::describe);

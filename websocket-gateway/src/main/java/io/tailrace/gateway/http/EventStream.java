@@ -107,6 +107,7 @@ final class EventStream implements Outlet, Pulsed {
                 .setChunked(true);
         shared.pulse().add(this);
         shared.loop().metrics().streams(1);
+        shared.loop().users().audience().connections(1);
         member.ifPresent(shared.presence()::enter);
         if (whole) {
             host.follow();
@@ -125,6 +126,7 @@ final class EventStream implements Outlet, Pulsed {
         unwritten.clear();
         shared.pulse().remove(this);
         shared.loop().metrics().streams(-1);
+        shared.loop().users().audience().connections(-1);
         member.ifPresent(it -> shared.presence().leave(it.id(), false));
         host.close();
     }
@@ -205,6 +207,13 @@ final class EventStream implements Outlet, Pulsed {
             host.reportPositions();
         } else if (!unwritten.isEmpty() && ++idlePulses > MOST_IDLE_PULSES) {
             response.reset().onFailure(lost -> {});
+        }
+    }
+
+    @Override
+    public void recheck() {
+        if (shared.reception().isRevoked(visitor)) {
+            drain(0); // a reconnect with the revoked token gets the error
         }
     }
 

@@ -65,7 +65,7 @@ final class HttpSite {
         new SearchResource(shared).mount(router);
         new ValueResource(shared).mount(router);
         new PresenceResource(shared).mount(router);
-        new TokensResource(rules.access()).mount(router);
+        new TokensResource(rules.access(), shared.loop().users().revocations()).mount(router);
         router.route("/v1/admin/*").handler(HttpSite::withoutToken);
         new AdminResource(shared, served.admin()).mount(router);
         new MetricsResource(shared, served.scrape()).mount(router);

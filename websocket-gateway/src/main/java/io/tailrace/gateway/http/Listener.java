@@ -96,11 +96,12 @@ public final class Listener {
                 pulse,
                 new Departures(context.nettyEventLoop()),
                 served.sessions(),
-                new Reception(rules.access()),
+                new Reception(rules.access(), served.loop().users()),
                 Presence.of(vertx, rules.nodeId(), metadata),
                 new RegistryLag(served.registry()),
                 new History(context, served.loop()),
                 rules.compresses() ? new Inflate() : null);
+        served.loop().users().revocations().onChange(() -> context.runOnContext(here -> pulse.recheck()));
         HttpSite.Rules whom = new HttpSite.Rules(
                 rules.access(), new OriginPolicy(host, rules.allowedOrigins()), rules.developmentTopic());
         Handshakes handshakes = new Handshakes(vertx, shared, admission, whom, served.kafka());

@@ -17,6 +17,7 @@ final class Pulse {
     static final int TICKS = 250;
 
     private static final long NO_TIMER = -1;
+    private static final long RECHECK_MS = 100;
 
     private final Vertx vertx;
     private final int most;
@@ -28,6 +29,7 @@ final class Pulse {
     private long timer = NO_TIMER;
     private int tick;
     private int size;
+    private boolean rechecks;
 
     /**
      * @param most the maximum number of connections
@@ -81,6 +83,17 @@ final class Pulse {
         List<Pulsed> all = rounds.stream().flatMap(Set::stream).toList();
         for (int i = 0; i < all.size(); i++) {
             all.get(i).drain((i + 1) * spreadMs / all.size());
+        }
+    }
+
+    /** Has every connection check its token, in a tenth of a second, so that many revocations share one pass. */
+    void recheck() {
+        if (!rechecks && size > 0) {
+            rechecks = true;
+            vertx.setTimer(RECHECK_MS, due -> {
+                rechecks = false;
+                rounds.stream().flatMap(Set::stream).toList().forEach(Pulsed::recheck);
+            });
         }
     }
 

@@ -13,4 +13,7 @@ interface Pulsed {
      * @param afterMs the client's delay, which spreads the reconnects
      */
     void drain(long afterMs);
+
+    /** Closes the connection if its token was revoked. */
+    default void recheck() {}
 }

@@ -5,7 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.gateway.access.Access;
 import io.tailrace.gateway.access.AccessEvent;
+import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.access.Visitor;
+import io.tailrace.gateway.session.ErrorCode;
+import io.tailrace.gateway.stream.EndUsers;
+import io.tailrace.gateway.wire.BadFrameException;
+import io.tailrace.gateway.wire.Jwt;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -28,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reception {
 
+    static final String REVOKED = "the token was revoked";
+
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
 
@@ -45,6 +52,7 @@ final class Reception {
     private record Trusted(KafkaPrincipal principal, long untilNs) {}
 
     private final Access access;
+    private final EndUsers users;
 
     /** Recently verified logins by Authorization header, oldest first. */
     private final Map<String, Trusted> trusted = new LinkedHashMap<>();
@@ -52,7 +60,15 @@ final class Reception {
     /** The last identity without a password. Many clients come through one proxy, and can share the object. */
     private @Nullable Visitor last;
 
-    Reception(Access access) {
+    /** A failure of {@link #bearer} that says nothing about the token. */
+    static final class NotReadyException extends RuntimeException {
+        NotReadyException() {
+            super("this node has not read the revoked tokens yet; try again", null, false, false);
+        }
+    }
+
+    Reception(Access access, EndUsers users) {
+        this.users = users;
         this.access = access;
     }
 
@@ -117,10 +133,7 @@ final class Reception {
     /** Whether the client has a token that is restricted to some keys. */
     boolean isLimitedToKeys(HttpServerRequest request) {
         String token = token(request);
-        return token != null
-                && Visitor.bearing(token, "", access)
-                        .filter(visitor -> visitor.keys() != null)
-                        .isPresent();
+        return token != null && find(token).filter(Token::hasKeys).isPresent();
     }
 
     /**
@@ -128,21 +141,62 @@ final class Reception {
      * production.
      */
     boolean minds(@Nullable String token) {
-        return access.asksWho() || token != null && Visitor.isLimited(token, access);
+        return access.asksWho()
+                || token != null
+                        && find(token)
+                                .filter(it -> Jwt.isOne(token)
+                                        || it.hasKeys()
+                                        || !it.data().equals(Token.NO_DATA))
+                                .isPresent();
+    }
+
+    private Optional<Token> find(String text) {
+        try {
+            return open(text);
+        } catch (BadFrameException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Token> open(String text) {
+        return Jwt.isOne(text) ? Jwt.open(text, access, System.currentTimeMillis()) : Token.open(text, access);
     }
 
     /** Verifies a token of this cluster or of the identity provider. A failure has a message for the client. */
     Future<Visitor> bearer(String token, String host) {
-        if (token.chars().filter(it -> it == '.').count() == DOTS_IN_JWT) {
-            return access.bearer(token)
+        Future<Visitor> bearer;
+        if (token.chars().filter(it -> it == '.').count() == DOTS_IN_JWT && !Jwt.isOne(token)) {
+            bearer = access.bearer(token)
                     .map(it -> new Visitor(it.principal(), host, access, Optional.empty(), it.untilMs()));
+        } else if (users.revocations().isLoaded()) {
+            bearer = verify(token).map(it -> Visitor.bearing(it, host, access));
+        } else {
+            return Future.failedFuture(new NotReadyException());
         }
-        return Visitor.bearing(token, host, access)
-                .map(visitor -> visitor.isOver(System.currentTimeMillis())
-                        ? Future.<Visitor>failedFuture("the token has expired; ask for a new one")
-                        : Future.succeededFuture(visitor))
-                .orElseGet(() -> Future.failedFuture(
-                        "the token is not one of this cluster, or the password of its maker has changed"));
+        return bearer.onFailure(why -> users.audience().tokenRejected(host, String.valueOf(why.getMessage())));
+    }
+
+    private Future<Token> verify(String text) {
+        Token token;
+        try {
+            token = open(text).orElse(null);
+        } catch (BadFrameException invalid) {
+            return Future.failedFuture("the token is invalid: " + invalid.text());
+        }
+        if (token == null) {
+            return Future.failedFuture("the token is not one of this cluster, or the password of its maker has changed"
+                    + (Jwt.isOne(text)
+                            ? "; the signing key also changes when a node without cluster.secret restarts"
+                            : ""));
+        }
+        if (token.untilMs() <= System.currentTimeMillis()) {
+            return Future.failedFuture("the token has expired; ask for a new one");
+        }
+        return users.revocations().isRevoked(token) ? Future.failedFuture(REVOKED) : Future.succeededFuture(token);
+    }
+
+    boolean isRevoked(Visitor visitor) {
+        return visitor.token().filter(users.revocations()::isRevoked).isPresent();
     }
 
     /** Finds the token in the Authorization header or, for pages that cannot set it, in the sub-protocols or a stream's query. */
@@ -196,8 +250,12 @@ final class Reception {
 
     /** Responds with 401 and the reason. A browser then prompts for a password, unless a token failed or an identity provider is configured. */
     void refuse(HttpServerRequest request, Throwable why) {
-        request.response().putHeader("www-authenticate", challenge(request));
-        Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));
+        if (why instanceof NotReadyException) {
+            Answers.error(request.response(), ErrorCode.UNAVAILABLE, String.valueOf(why.getMessage()));
+        } else {
+            request.response().putHeader("www-authenticate", challenge(request));
+            Answers.text(request.response(), UNAUTHORIZED, String.valueOf(why.getMessage()));
+        }
         request.resume();
     }
 

@@ -2,6 +2,7 @@
 package io.tailrace.gateway.http;
 
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.gateway.access.UserRates;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.decoding.RecordEncoder;
 import io.tailrace.gateway.decoding.RecordEncoder.EncodingException;
@@ -244,17 +245,33 @@ final class RecordsResource {
 
     /** Writes all records, or none if any of them is forbidden. */
     private void write(RoutingContext ctx, String name, List<NewRecord> records) {
-        if (mayWrite(ctx, name, records)) {
+        if (mayWrite(ctx, name, records) && isWithinRate(ctx, records.size())) {
             shared.topics()
                     .findOrCreate(name, HttpSite.visitor(ctx), shared.loop().apis())
                     .onSuccess(found -> encodeAndWrite(ctx, name, found, records));
         }
     }
 
+    /** Counts the records, unless the user is above its rate limit; then it responds with 429. */
+    private boolean isWithinRate(RoutingContext ctx, int records) {
+        UserRates rates = shared.loop().users().rates();
+        long waitMs = rates.charge(HttpSite.visitor(ctx), 0, System.nanoTime());
+        if (waitMs > 0) {
+            ctx.response().putHeader("retry-after", Long.toString(Math.ceilDiv(waitMs, 1000)));
+            Answers.error(
+                    ctx.response(),
+                    ErrorCode.RATE_LIMIT,
+                    "the user writes faster than its token's rate; wait " + waitMs + " ms");
+            return false;
+        }
+        rates.charge(HttpSite.visitor(ctx), records, System.nanoTime());
+        return true;
+    }
+
     /** Whether the client may write all records. If not, it responds with the reason. */
     private static boolean mayWrite(RoutingContext ctx, String name, List<NewRecord> records) {
         for (NewRecord record : records) {
-            String refusal = HttpSite.visitor(ctx).refusalToWrite(record.key(), name);
+            String refusal = HttpSite.visitor(ctx).refusalToWrite(record, name);
             if (refusal != null) {
                 Answers.refuse(ctx, refusal);
                 return false;
@@ -266,14 +283,14 @@ final class RecordsResource {
     private void encodeAndWrite(RoutingContext ctx, String name, TopicFinder.Found found, List<NewRecord> records) {
         TopicImage topic = found.topic();
         if (topic == null || records.stream().allMatch(record -> record.encode() == null)) {
-            write(ctx.response(), name, found, records);
+            write(ctx, name, found, records);
             return;
         }
         new RecordEncoder(TopicSchemas.of(shared.registry(), topic, HttpSite.visitor(ctx)))
                 .encode(records)
                 .onSuccess(encoded -> {
                     if (mayWrite(ctx, name, encoded)) { // a token names keys as they are stored
-                        write(ctx.response(), name, found, encoded);
+                        write(ctx, name, found, encoded);
                     }
                 })
                 .onFailure(failure -> {
@@ -282,13 +299,16 @@ final class RecordsResource {
                 });
     }
 
-    private void write(HttpServerResponse response, String name, TopicFinder.Found found, List<NewRecord> records) {
+    private void write(RoutingContext ctx, String name, TopicFinder.Found found, List<NewRecord> records) {
+        HttpServerResponse response = ctx.response();
         TopicImage topic = found.topic();
         if (topic == null) {
             Answers.error(response, found.error(), found.text(name));
             return;
         }
-        shared.loop().publisher().write(topic, records).onSuccess(results -> {
+        List<NewRecord> signed =
+                records.stream().map(HttpSite.visitor(ctx)::withSender).toList();
+        shared.loop().publisher().write(topic, signed).onSuccess(results -> {
             int status = 200;
             JsonArray answers = new JsonArray();
             for (Publisher.Result result : results) {

@@ -92,7 +92,8 @@ record SearchResource(Shared shared) {
                 .map(rest -> Future.succeededFuture(new LogSearch.Extent(rest, Set.of())))
                 .orElseGet(() -> search.all(topic, partitions))
                 .compose(open -> run(topic, wish, visitor, open, LogSearch.MOMENT_NS)
-                        .map(answer -> json(answer, answer.matches(), open.unread(), visitor.keys() == null)));
+                        .map(answer ->
+                                json(answer, answer.matches(), open.unread(), visitor.keys(topic.name()) == null)));
     }
 
     /**
@@ -121,7 +122,7 @@ record SearchResource(Shared shared) {
                                 answer,
                                 wish.newestFirst() ? answer.matches().reversed() : answer.matches(),
                                 open.unread(),
-                                visitor.keys() == null))));
+                                visitor.keys(topic.name()) == null))));
     }
 
     private Future<LogSearch.Extent> since(TopicImage topic, LogSearch.Extent open, StartPoint start) {

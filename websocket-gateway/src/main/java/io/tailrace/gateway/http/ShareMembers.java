@@ -48,7 +48,7 @@ final class ShareMembers {
                     OptionalLong.of(frame.id()), OptionalLong.empty(), found.error(), found.text(frame.topic())));
             return;
         }
-        if (visitor.keys() != null) {
+        if (visitor.isLimitedToKeys()) {
             refuse(frame.id());
             return;
         }
@@ -78,7 +78,7 @@ final class ShareMembers {
 
     /** After a token change, ends all memberships if the new token is restricted to some keys. */
     void recheck(Visitor visitor) {
-        if (visitor.keys() != null) {
+        if (visitor.isLimitedToKeys()) {
             for (long id : List.copyOf(members.keySet())) {
                 leave(id);
                 refuse(id);

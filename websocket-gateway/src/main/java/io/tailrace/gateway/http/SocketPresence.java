@@ -8,6 +8,7 @@ import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.MemberList;
 import io.tailrace.gateway.presence.Room;
+import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.session.ClientFrame;
 import io.tailrace.gateway.session.ErrorCode;
 import io.tailrace.gateway.session.Filter;
@@ -26,6 +27,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** The presence state of one WebSocket: its own members, and the rooms that it watches. */
@@ -40,8 +42,8 @@ final class SocketPresence {
     private final SocketWriter writer;
     private final Consumer<ServerFrame> answer;
 
-    /** Ids of members, by subscription. */
-    private final Map<Long, String> members = new HashMap<>(2);
+    /** By subscription. */
+    private final Map<Long, Member> members = new HashMap<>(2);
 
     private final Map<Long, Watch> watches = new HashMap<>(2);
 
@@ -67,7 +69,7 @@ final class SocketPresence {
      */
     String appear(long subscription, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Member member = member(secret, topic, filter, data, visitor);
-        members.put(subscription, member.id());
+        members.put(subscription, member);
         shared.presence().enter(member);
         return member.id();
     }
@@ -75,21 +77,52 @@ final class SocketPresence {
     /** @param secret known only to the client and this server, so others cannot derive the same id */
     static Member member(String secret, TopicImage topic, Filter filter, String data, Visitor visitor) {
         Room room = new Room(topic.id(), filter.key());
-        JsonObject shown = new JsonObject(data);
-        visitor.token().ifPresent(token -> shown.mergeIn(new JsonObject(token.data())));
         return new Member(
                 id(secret, room, visitor),
                 room,
                 visitor.user(),
                 visitor.name(),
-                shown.encode(),
+                shown(data, visitor),
                 System.currentTimeMillis());
+    }
+
+    private static String shown(String data, Visitor visitor) {
+        JsonObject shown = new JsonObject(data);
+        visitor.token().ifPresent(token -> shown.mergeIn(new JsonObject(token.data())));
+        return shown.encode();
+    }
+
+    /** Replaces a member's data. An unknown id is ignored, as the server may just have ended the subscription. */
+    void update(ClientFrame.Update frame, Visitor visitor) {
+        Member old = members.get(frame.id());
+        if (old != null) {
+            shared.presence()
+                    .update(new Member(
+                            old.id(), old.room(), old.user(), old.name(), shown(frame.data(), visitor), old.sinceMs()));
+        }
+    }
+
+    /** A signal needs the permission to write a record with its key. */
+    void signal(ClientFrame.Signal frame, Visitor visitor) {
+        TopicFinder.Found found = shared.topics().find(frame.topic(), visitor, AclOperation.WRITE);
+        TopicImage topic = found.topic();
+        String refusal = visitor.refusalToWrite(frame.key() == null ? null : Utils.toArray(frame.key()), frame.topic());
+        if (topic == null || refusal != null) {
+            ErrorCode code = refusal == null ? found.error() : ErrorCode.NOT_AUTHORIZED;
+            String text = "a signal was dropped: " + (refusal == null ? found.text(frame.topic()) : refusal);
+            answer.accept(new ServerFrame.Failed(OptionalLong.empty(), OptionalLong.empty(), code, text));
+            return;
+        }
+        shared.loop()
+                .users()
+                .signals()
+                .send(new Signals.Signal(new Room(topic.id(), frame.key()), visitor.user(), frame.data()), this);
     }
 
     private static String id(String secret, Room room, Visitor visitor) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update((visitor.principal() + "\n" + secret + "\n" + room.topicId() + "\n").getBytes(UTF_8));
+            digest.update((visitor.identity() + "\n" + secret + "\n" + room.topicId() + "\n").getBytes(UTF_8));
             if (room.key() != null) {
                 digest.update(room.key().duplicate());
             }
@@ -101,9 +134,9 @@ final class SocketPresence {
 
     /** The subscription has ended; the connection goes on. */
     void vanish(long subscription) {
-        String member = members.remove(subscription);
+        Member member = members.remove(subscription);
         if (member != null) {
-            shared.presence().leave(member, true);
+            shared.presence().leave(member.id(), true);
         }
     }
 
@@ -125,6 +158,9 @@ final class SocketPresence {
         Watch watch = new Watch(frame, room);
         watches.put(frame.id(), watch);
         shared.presence().watch(room, shared.context(), watch);
+        if (frame.signals()) {
+            shared.loop().users().signals().listen(room, watch.listener);
+        }
     }
 
     /** A room, or the reason why the client may not see it. */
@@ -134,7 +170,7 @@ final class SocketPresence {
     static Found find(Shared shared, String name, @Nullable ByteBuffer key, Visitor visitor) {
         TopicFinder.Found found = shared.topics().find(name, visitor, AclOperation.READ);
         TopicImage topic = found.topic();
-        KeyScope keys = visitor.keys();
+        KeyScope keys = visitor.keys(name);
         if (topic == null) {
             return new Found(null, found.error(), found.text(name));
         }
@@ -158,6 +194,7 @@ final class SocketPresence {
         Watch watch = watches.remove(id);
         if (watch != null) {
             shared.presence().unwatch(watch.room, shared.context(), watch);
+            shared.loop().users().signals().remove(watch.room, watch.listener);
         }
     }
 
@@ -182,7 +219,7 @@ final class SocketPresence {
 
     /** @param forGood whether the client has announced that it will not reconnect */
     void close(boolean forGood) {
-        members.values().forEach(member -> shared.presence().leave(member, forGood));
+        members.values().forEach(member -> shared.presence().leave(member.id(), forGood));
         members.clear();
         List.copyOf(watches.keySet()).forEach(this::unwatch);
     }
@@ -194,6 +231,8 @@ final class SocketPresence {
         private final Room room;
         private @Nullable MemberList sentList;
         private @Nullable MemberList newest;
+        private final Signals.Listener listener =
+                new Signals.Listener(shared.context(), SocketPresence.this, this::onSignal);
 
         Watch(ClientFrame.Watch frame, Room room) {
             this.frame = frame;
@@ -204,6 +243,13 @@ final class SocketPresence {
         public void accept(MemberList list) {
             newest = list;
             tell();
+        }
+
+        /** A slow client misses signals. */
+        private void onSignal(Signals.Signal signal) {
+            if (!writer.isFull() && watches.get(frame.id()) == this) {
+                writer.send(new ServerFrame.Signalled(frame.id(), signal));
+            }
         }
 
         void tell() {

@@ -50,7 +50,7 @@ final class SocketPublisher {
         long seq = frame.seq();
         NewRecord record = frame.record();
         TopicImage topic = found.topic();
-        String otherKey = visitor.refusalToWrite(record.key(), frame.topic());
+        String otherKey = visitor.refusalToWrite(record, frame.topic());
         if (topic == null) {
             publish(new PublishEvent.Refused(seq, found.error(), found.text(frame.topic())));
         } else if (otherKey != null) {
@@ -63,7 +63,14 @@ final class SocketPublisher {
             publish(new PublishEvent.Refused(seq, ErrorCode.NOT_AUTHORIZED, "an internal topic"));
         } else if (record.partition() >= topic.partitions().size()) {
             publish(new PublishEvent.Refused(seq, ErrorCode.UNKNOWN_PARTITION, "no such partition"));
-        } else if (publishing != null) {
+        } else {
+            write(topic, seq, visitor.withSender(record));
+            socket.throttle();
+        }
+    }
+
+    private void write(TopicImage topic, long seq, NewRecord record) {
+        if (publishing != null) {
             Lane lane = new Lane(topic.id(), Publisher.partition(topic, record, seq));
             publish(new PublishEvent.Came(seq, lane, record));
         } else if (!window.enter(record.bytes())) {

@@ -96,7 +96,7 @@ final class SocketSubscriptions {
             refuse(id, ErrorCode.UNKNOWN_PARTITION, topic.name() + " has no such partition");
             return;
         }
-        if (visitor.keys() != null && (batches || frame.group().isPresent())) {
+        if (batches ? visitor.keys(topic.name()) != null : frame.group().isPresent() && visitor.isLimitedToKeys()) {
             refuse(
                     id,
                     ErrorCode.NOT_AUTHORIZED,
@@ -153,7 +153,7 @@ final class SocketSubscriptions {
                 limited == null ? List.<Map.Entry<Long, Limited>>of() : List.copyOf(limited.entrySet())) {
             Limited it = one.getValue();
             if (!visitor.may(AclOperation.READ, it.topic)
-                    || visitor.keys() != null && !it.shown.equals(visitor.narrowed(it.wanted, it.topic))) {
+                    || visitor.keys(it.topic) != null && !it.shown.equals(visitor.narrowed(it.wanted, it.topic))) {
                 close(one.getKey());
                 refuse(
                         one.getKey(),

@@ -32,6 +32,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private static final long SILENCE_MS = 60_000;
 
     private static final long HELLO_MS = 10_000;
+    private static final long NOT_READY_MS = 1_000;
 
     /** The close code for a missing or expired login. The client reconnects with a new token. */
     private static final int UNAUTHENTICATED = 4401;
@@ -132,6 +133,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         socket.listen(this);
         shared.pulse().add(this);
         shared.loop().metrics().sockets(1);
+        shared.loop().users().audience().connections(1);
     }
 
     @Override
@@ -172,6 +174,9 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     private void onMessage(Supplier<ClientFrame> parser) {
+        if (socket.isClosed() && shared.reception().isRevoked(visitor)) {
+            return;
+        }
         heardMs = System.currentTimeMillis();
         if (held != null) {
             held.add(parser);
@@ -239,6 +244,14 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                 answer(new ServerFrame.Unwatched(it.id()));
             }
             case ClientFrame.Publish it -> publisher().publish(it, visitor);
+            case ClientFrame.Signal it -> {
+                presence().signal(it, visitor);
+                throttle();
+            }
+            case ClientFrame.Update it -> {
+                presence().update(it, visitor);
+                throttle();
+            }
             case ClientFrame.Commit it -> subscriptions().commit(it);
             case ClientFrame.Release it -> subscriptions().release(it);
             case ClientFrame.Ping it -> {
@@ -281,6 +294,10 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private boolean knows(Optional<Future<Visitor>> login) {
         if (login.isPresent()) {
             Future<Visitor> bearer = login.get();
+            if (bearer.cause() instanceof Reception.NotReadyException) {
+                drain(NOT_READY_MS);
+                return false;
+            }
             if (bearer.failed()) {
                 turnAway(String.valueOf(bearer.cause().getMessage()));
                 return false;
@@ -290,6 +307,11 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
                     && !GroupedPrincipal.isSame(bearer.result().principal(), visitor.principal())) {
                 turnAway("this connection is that of " + visitor.principal() + ", and the token is for "
                         + bearer.result().principal());
+                return false;
+            }
+            if (!visitor.endUser().isEmpty()
+                    && !visitor.endUser().equals(bearer.result().endUser())) {
+                turnAway("this connection is that of " + visitor.endUser() + ", and the token is not");
                 return false;
             }
             visitor = bearer.result().named(visitor.name());
@@ -323,8 +345,8 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
         session = named.map(ClientFrame.Session::id).orElse(session);
         greeted = true;
         visitor = hello.name().map(visitor::named).orElse(visitor);
-        Optional<PublishSessions.Entered> entered = named.flatMap(
-                it -> shared.sessions().enter(visitor.principal().toString(), it, System.currentTimeMillis()));
+        Optional<PublishSessions.Entered> entered =
+                named.flatMap(it -> shared.sessions().enter(visitor.identity(), it, System.currentTimeMillis()));
         answer(new ServerFrame.Welcome(
                 Integer.toHexString(System.identityHashCode(this)),
                 shared.nodeId(),
@@ -394,7 +416,9 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     private void onDrained() {
         if (deaf) {
             deaf = false;
-            socket.resume();
+            if (held == null) {
+                socket.resume();
+            }
         }
         if (subscriptions != null) {
             subscriptions.drained();
@@ -427,6 +451,21 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     }
 
     @Override
+    public void recheck() {
+        if (shared.reception().isRevoked(visitor)) {
+            turnAway(Reception.REVOKED);
+        }
+    }
+
+    /** Counts a record or signal, and stops reading from the client while its user is above the rate limit. */
+    void throttle() {
+        long waitMs = shared.loop().users().rates().charge(visitor, 1, System.nanoTime());
+        if (waitMs > 0 && held == null) {
+            holdUntil(shared.loop().vertx().timer(waitMs), () -> {});
+        }
+    }
+
+    @Override
     public void drain(long afterMs) {
         if (!socket.isClosed()) {
             writer.send(new ServerFrame.Drain(afterMs));
@@ -438,6 +477,7 @@ final class WebSocketSession implements Pulsed, FrameSocket.Listener, PublishSes
     public void onClosed() {
         shared.pulse().remove(this);
         shared.loop().metrics().sockets(-1);
+        shared.loop().users().audience().connections(-1);
         if (presence != null) {
             presence.close(leavesForGood);
         }

@@ -131,6 +131,16 @@ public final class Presence implements Shareable {
         });
     }
 
+    /** Replaces the data of a member that has entered at this node. */
+    public void update(Member member) {
+        context.runOnContext(here -> {
+            if (own.containsKey(member.id())) {
+                attendance.add(nodeId, member);
+                changed(member.id());
+            }
+        });
+    }
+
     /** @param forGood whether the client has announced that it leaves; otherwise it may reconnect */
     public void leave(String id, boolean forGood) {
         context.runOnContext(here -> {

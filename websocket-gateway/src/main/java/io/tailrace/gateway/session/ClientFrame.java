@@ -98,7 +98,17 @@ public sealed interface ClientFrame {
      *
      * @param key only those that subscribed to this key; null for all of the topic
      */
-    record Watch(long id, String topic, @Nullable ByteBuffer key) implements ClientFrame {}
+    record Watch(long id, String topic, @Nullable ByteBuffer key, boolean signals) implements ClientFrame {}
+
+    /**
+     * Sends a message that is not stored to those that watch a topic or key.
+     *
+     * @param data a JSON object
+     */
+    record Signal(String topic, @Nullable ByteBuffer key, String data) implements ClientFrame {}
+
+    /** Replaces the presence data of a subscription. */
+    record Update(long id, String data) implements ClientFrame {}
 
     record Unwatch(long id) implements ClientFrame {}
 

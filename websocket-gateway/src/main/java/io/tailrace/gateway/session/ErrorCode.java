@@ -17,6 +17,7 @@ public enum ErrorCode {
     TOO_LARGE("too-large", 413, false),
     LIMIT("limit", 429, false),
     PUBLISH_WINDOW("publish-window", 429, true),
+    RATE_LIMIT("rate-limit", 429, true),
     TIMED_OUT("timed-out", 504, true),
     UNAVAILABLE("unavailable", 503, true),
 

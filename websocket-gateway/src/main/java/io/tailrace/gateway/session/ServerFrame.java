@@ -2,6 +2,7 @@
 package io.tailrace.gateway.session;
 
 import io.tailrace.gateway.presence.Member;
+import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.search.Older;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ public sealed interface ServerFrame {
             List<String> features)
             implements ServerFrame {
 
-        public static final List<String> FEATURES = List.of("keys", "last", "presence", "schemas");
+        public static final List<String> FEATURES = List.of("keys", "last", "presence", "schemas", "signals", "value");
 
         /** With all features. */
         public Welcome(
@@ -96,6 +97,9 @@ public sealed interface ServerFrame {
 
     /** Only the number of unlisted members has changed. */
     record More(long id, int more) implements ServerFrame {}
+
+    /** A message that is not stored, for a watch that asked for them. */
+    record Signalled(long id, Signals.Signal signal) implements ServerFrame {}
 
     record Unwatched(long id) implements ServerFrame {}
 

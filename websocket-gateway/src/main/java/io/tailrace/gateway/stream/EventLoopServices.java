@@ -18,4 +18,5 @@ public record EventLoopServices(
         Publisher publisher,
         Growth growth,
         KafkaApis apis,
+        EndUsers users,
         GatewayMetrics metrics) {}

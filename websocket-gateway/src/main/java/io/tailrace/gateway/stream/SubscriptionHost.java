@@ -104,6 +104,7 @@ public final class SubscriptionHost implements TailMember {
         }
         opened = true;
         loop.metrics().subscriptions(1);
+        loop.users().audience().subscriptions(topic.name(), 1);
         if (isFull()) {
             on(new SubscriptionEvent.SocketFilled<>());
         }
@@ -319,6 +320,9 @@ public final class SubscriptionHost implements TailMember {
             left = true;
             loop.growth().remove(topic.id(), this);
             loop.metrics().subscriptions(opened ? -1 : 0);
+            if (opened) {
+                loop.users().audience().subscriptions(topic.name(), -1);
+            }
         }
     }
 

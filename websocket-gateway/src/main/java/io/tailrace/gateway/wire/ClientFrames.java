@@ -88,9 +88,19 @@ public final class ClientFrames {
                         "decode",
                         "presence")));
             case "watch" -> {
-                fields.only(Set.of("type", "id", "topic", "key"));
-                yield new ClientFrame.Watch(fields.number("id"), fields.text("topic"), key(fields.any("key")));
+                fields.only(Set.of("type", "id", "topic", "key", "signals"));
+                yield new ClientFrame.Watch(
+                        fields.number("id"),
+                        fields.text("topic"),
+                        key(fields.any("key")),
+                        fields.has("signals") && fields.truth("signals"));
             }
+            case "send" -> {
+                fields.only(Set.of("type", "topic", "key", "data"));
+                yield new ClientFrame.Signal(fields.text("topic"), key(fields.any("key")), PresenceJson.of(fields));
+            }
+            case "update" ->
+                new ClientFrame.Update(fields.only(Set.of("type", "id", "data")).number("id"), PresenceJson.of(fields));
             case "unwatch" -> new ClientFrame.Unwatch(fields.number("id"));
             case "credit" ->
                 new ClientFrame.AddCredit(fields.number("id"), fields.number("records", 0), fields.number("bytes", 0));
@@ -146,7 +156,7 @@ public final class ClientFrames {
     }
 
     /** Checks a client's name, which operators see in lists and logs. */
-    private static String name(String name) {
+    static String name(String name) {
         if (name.isBlank() || name.length() > LONGEST_NAME || name.chars().anyMatch(Character::isISOControl)) {
             throw new BadFrameException(
                     "\"name\" must have 1 to " + LONGEST_NAME + " characters, and no control characters");

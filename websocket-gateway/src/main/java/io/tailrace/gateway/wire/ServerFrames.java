@@ -39,7 +39,8 @@ public final class ServerFrames {
                         .put("node", it.node())
                         .put("limits", limits(it.limits()));
                 it.resumed().ifPresent(resumed -> welcome.put("resumed", resumed));
-                it.expiresMs().ifPresent(expires -> welcome.put("expires", expires));
+                it.expiresMs().ifPresent(expires -> welcome.put("expires", expires)
+                        .put("expiresInMs", Math.max(0, expires - System.currentTimeMillis())));
                 if (!it.nodes().isEmpty()) {
                     welcome.put("nodes", new JsonArray(it.nodes()));
                 }
@@ -95,6 +96,10 @@ public final class ServerFrames {
                 withMore(type("joined").put("id", it.id()).put("member", member(it.member())), it.more());
             case ServerFrame.Left it -> withMore(type("left").put("id", it.id()).put("member", it.member()), it.more());
             case ServerFrame.More it -> type("more").put("id", it.id()).put("more", it.more());
+            case ServerFrame.Signalled it ->
+                withKey(type("signal").put("id", it.id()), it.signal().room().key())
+                        .put("user", it.signal().user())
+                        .put("data", new JsonObject(it.signal().data()));
             case ServerFrame.Unwatched it -> type("unwatched").put("id", it.id());
             case ServerFrame.Published it -> published(it);
             case ServerFrame.Waits it ->
@@ -138,11 +143,15 @@ public final class ServerFrames {
                 .put("member", member.id())
                 .put("user", member.user())
                 .put("name", member.name());
-        ByteBuffer key = member.room().key();
-        if (key != null) {
-            json.put("key", Utf8.isValid(key) ? text(key) : new JsonObject().put("base64", bytes(key)));
-        }
-        return json.put("data", new JsonObject(member.data())).put("since", member.sinceMs());
+        return withKey(json, member.room().key())
+                .put("data", new JsonObject(member.data()))
+                .put("since", member.sinceMs());
+    }
+
+    private static JsonObject withKey(JsonObject json, @Nullable ByteBuffer key) {
+        return key == null
+                ? json
+                : json.put("key", Utf8.isValid(key) ? text(key) : new JsonObject().put("base64", bytes(key)));
     }
 
     private static String text(ByteBuffer key) {

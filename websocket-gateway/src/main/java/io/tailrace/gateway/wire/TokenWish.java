@@ -1,54 +1,110 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.gateway.wire;
 
+import io.tailrace.gateway.access.Grant;
+import io.tailrace.gateway.access.Token;
 import io.tailrace.gateway.session.KeyScope;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A request for a token.
+ * A request for a token, or the claims of one that a backend has signed.
  *
- * @param user the token's user; empty for the caller
- * @param topics empty for all
- * @param keys the keys of the records that the token allows; null for all records
+ * @param user the user whose ACLs apply; empty for the caller
+ * @param name the end user; empty for none
  * @param data a JSON object that other subscribers see in presence lists
+ * @param rate see {@link Token#rate}
  */
-public record TokenWish(
-        Optional<String> user,
-        List<String> topics,
-        boolean reads,
-        boolean writes,
-        long seconds,
-        @Nullable KeyScope keys,
-        String data) {
+public record TokenWish(Optional<String> user, String name, List<Grant> grants, long seconds, String data, int rate) {
 
     private static final long USUAL_SECONDS = 3_600;
-    private static final long MOST_SECONDS = 86_400;
+    private static final int USUAL_RATE = 100;
+    private static final int MAX_RATE = 1_000_000;
 
     /** The token has to fit into a header. */
     private static final int MOST_TOPIC_CHARACTERS = 2_000;
 
-    private static final int MOST_KEY_BYTES = 2_000;
+    private static final int MOST_KEY_BYTES = 8_000;
 
-    private static final Set<String> FIELDS = Set.of("user", "topics", "access", "seconds", "keys", "data");
+    private static final Set<String> FIELDS =
+            Set.of("user", "name", "grants", "topics", "access", "seconds", "keys", "data", "rate");
+    private static final Set<String> GRANT_FIELDS = Set.of("topic", "access", "keys");
 
     /** Parses the body of a token request. */
     public static TokenWish parse(String text) {
         JsonFields fields = JsonFields.parse(text.isBlank() ? "{}" : text).only(FIELDS);
+        long seconds = fields.number("seconds", USUAL_SECONDS);
+        if (seconds < 1 || seconds > Token.MAX_SECONDS) {
+            throw new BadFrameException("\"seconds\" must be from 1 to " + Token.MAX_SECONDS);
+        }
+        if (fields.has("user") && (fields.has("name") || fields.has("grants"))) {
+            throw new BadFrameException(
+                    "\"user\" does not go with \"name\" or \"grants\"; name an end user by \"name\"");
+        }
+        if (fields.has("grants") && Stream.of("topics", "access", "keys").anyMatch(fields::has)) {
+            throw new BadFrameException("with \"grants\", each grant has its own \"topic\", \"access\" and \"keys\"");
+        }
+        String name = fields.has("name") ? ClientFrames.name(fields.text("name")) : "";
+        return new TokenWish(
+                fields.has("user") ? Optional.of(fields.text("user")) : Optional.empty(),
+                name,
+                fields.has("grants") ? grants(fields) : grants(topics(fields), fields),
+                seconds,
+                data(fields),
+                rate(fields, name));
+    }
+
+    /** Parses the body of a revocation, and returns the name in it. */
+    public static String revoked(String text) {
+        return ClientFrames.name(JsonFields.parse(text).only(Set.of("name")).text("name"));
+    }
+
+    static String data(JsonFields fields) {
+        return fields.has("data") ? PresenceJson.of(fields) : PresenceJson.NONE;
+    }
+
+    static int rate(JsonFields fields, String name) {
+        long rate = fields.number("rate", name.isEmpty() ? 0 : USUAL_RATE);
+        if (fields.has("rate") && (name.isEmpty() || rate < 1 || rate > MAX_RATE)) {
+            throw new BadFrameException("\"rate\" needs an end user, and must be from 1 to " + MAX_RATE);
+        }
+        return (int) rate;
+    }
+
+    static List<Grant> grants(JsonFields fields) {
+        List<Grant> grants = new ArrayList<>();
+        for (Object entry : fields.list("grants")) {
+            if (!(entry instanceof JsonObject object)) {
+                throw new BadFrameException("a grant must be an object like {\"topic\":\"news\",\"access\":\"read\"}");
+            }
+            JsonFields grant = new JsonFields(object).only(GRANT_FIELDS);
+            grants.addAll(grants(List.of(topic(grant.text("topic"))), grant));
+        }
+        if (grants.isEmpty()) {
+            throw new BadFrameException("\"grants\" must have at least one grant");
+        }
+        return grants;
+    }
+
+    private static List<Grant> grants(List<String> topics, JsonFields fields) {
         String access = fields.has("access") ? fields.text("access") : "all";
         if (!Set.of("read", "write", "all").contains(access)) {
             throw new BadFrameException("\"access\" must be \"read\", \"write\" or \"all\"");
         }
-        long seconds = fields.number("seconds", USUAL_SECONDS);
-        if (seconds < 1 || seconds > MOST_SECONDS) {
-            throw new BadFrameException("\"seconds\" must be from 1 to " + MOST_SECONDS);
-        }
+        return Grant.ofEach(
+                topics,
+                !access.equals("write"),
+                !access.equals("read"),
+                fields.has("keys") ? keys(fields.list("keys")) : null);
+    }
+
+    private static List<String> topics(JsonFields fields) {
         List<String> topics =
                 fields.list("topics").stream().map(TokenWish::topic).toList();
         if (fields.has("topics") && topics.isEmpty()) {
@@ -57,14 +113,7 @@ public record TokenWish(
         if (topics.stream().mapToInt(String::length).sum() > MOST_TOPIC_CHARACTERS) {
             throw new BadFrameException("\"topics\" are too long for a token; end names with * to stand for many");
         }
-        return new TokenWish(
-                fields.has("user") ? Optional.of(fields.text("user")) : Optional.empty(),
-                topics,
-                !access.equals("write"),
-                !access.equals("read"),
-                seconds,
-                fields.has("keys") ? keys(fields.list("keys")) : null,
-                fields.has("data") ? PresenceJson.of(fields) : PresenceJson.NONE);
+        return topics;
     }
 
     /**

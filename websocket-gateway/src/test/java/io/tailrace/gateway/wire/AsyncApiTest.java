@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.gateway.presence.Member;
 import io.tailrace.gateway.presence.Room;
+import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.search.Older;
 import io.tailrace.gateway.search.Range;
 import io.tailrace.gateway.session.ClientFrame;
@@ -74,6 +75,7 @@ final class AsyncApiTest {
             new ServerFrame.Joined(1, MEMBER, 0),
             new ServerFrame.Left(1, "q83v", 3),
             new ServerFrame.More(1, 4),
+            new ServerFrame.Signalled(1, new Signals.Signal(MEMBER.room(), "mira", "{}")),
             new ServerFrame.Unwatched(1),
             new ServerFrame.Published(1, 0, 7, "AAA"),
             new ServerFrame.Published(1, 0, -1, "AAA"),

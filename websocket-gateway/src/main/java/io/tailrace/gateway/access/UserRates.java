@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.gateway.access;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Limits how fast each end user sends to this node, over all connections (a generic cell rate algorithm). Thread-safe. */
+public final class UserRates {
+
+    /** A user that was idle may send the allowance of this long at once. */
+    private static final long BURST_NS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final int MIN_PURGE_SIZE = 1024;
+
+    /** For each recent sender, the time at which its allowance is full again. */
+    private final Map<String, Long> fullAtNs = new HashMap<>();
+
+    private int purgeSize = MIN_PURGE_SIZE;
+
+    /** Counts records or signals, and returns how many milliseconds the visitor must wait before it sends more. */
+    public long charge(Visitor visitor, int count, long nowNs) {
+        int rate = visitor.token().map(Token::rate).orElse(0);
+        return rate == 0 ? 0 : charge(visitor.identity(), TimeUnit.SECONDS.toNanos(count) / rate, nowNs);
+    }
+
+    private synchronized long charge(String user, long costNs, long nowNs) {
+        if (fullAtNs.size() >= purgeSize) {
+            fullAtNs.values().removeIf(at -> at - nowNs <= 0);
+            purgeSize = Math.max(MIN_PURGE_SIZE, 2 * fullAtNs.size());
+        }
+        long debtNs = Math.max(0, fullAtNs.getOrDefault(user, nowNs) - nowNs) + costNs;
+        fullAtNs.put(user, nowNs + debtNs);
+        return Math.max(0, Math.ceilDiv(debtNs - BURST_NS, 1_000_000));
+    }
+}
