@@ -107,6 +107,8 @@ export interface SubscribeOptions {
 export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<T>>, AsyncDisposable {
   /** The current position. Pass it to `from` as `{ tokens }` to resume there, even in another page or on another day. */
   readonly tokens: string[];
+  /** With `from: { last }`, once open: whether records can be missing, and the `rest` with which a search returns older ones. */
+  readonly history?: { partial: boolean; rest: number[][] | null };
   /** Its own id in `presence`, if it is a member and open. */
   readonly member?: string;
   /**

@@ -428,10 +428,9 @@ class Tailrace {
   }
 
   /** Schedules the renewal of the token, as the connection stays open only if a new one arrives in time. */
-  #renewBefore(expires) {
+  #renewIn(leftMs) {
     clearTimeout(this.#renewal);
-    if (!expires || typeof this.#token !== 'function') return;
-    const leftMs = expires - Date.now();
+    if (Number.isNaN(leftMs) || typeof this.#token !== 'function') return;
     this.#renewal = setTimeout(async () => {
       const socket = this.#socket;
       const token = socket && this.#open && (await this.#newToken(socket));
@@ -494,7 +493,7 @@ class Tailrace {
   #on(frame) {
     switch (frame.type) {
       case 'welcome':
-        this.#renewBefore(frame.expires);
+        this.#renewIn(frame.expiresInMs ?? frame.expires - Date.now()); // the page's clock can be wrong
         if (this.#open) break; // only the token is new
         this.#open = true;
         this.#attempt = 0;
@@ -597,6 +596,7 @@ class Received {
 }
 
 class Subscription {
+  history;
   #topic;
   #options;
   #link;
@@ -761,11 +761,18 @@ class Subscription {
     switch (frame.type) {
       case 'subbed':
         this.member = frame.member;
+        this.history ??= frame.history;
         for (const [partition, { token }] of Object.entries(frame.positions)) {
           this.#received.set(Number(partition), token);
           if (!this.#tokens.has(Number(partition))) this.#tokens.set(Number(partition), token);
         }
         this.emit({ type: 'open', positions: frame.positions });
+        break;
+      case 'position':
+        for (const [partition, { token }] of Object.entries(frame.positions)) {
+          this.#received.set(Number(partition), token);
+          if (this.#queue.length === 0) this.#tokens.set(Number(partition), token);
+        }
         break;
       case 'assigned':
         this.#received.set(frame.partition, frame.token);

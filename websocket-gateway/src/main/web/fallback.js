@@ -175,9 +175,9 @@ export class EventSocket {
   }
 
   #report(id, event, data, mark) {
-    if (event === 'begin') {
+    if (event === 'begin' || event === 'position') {
       const positions = Object.fromEntries(places(mark).map(({ partition, offset }) => [partition, { offset, token: part(mark, partition) }]));
-      this.#say({ type: 'subbed', id, positions, member: data.member });
+      this.#say({ type: event === 'begin' ? 'subbed' : event, id, positions, member: data.member, history: data.history });
     } else if (event === 'added') {
       const { partition, offset } = places(mark).find((it) => it.partition === data.partition);
       this.#say({ type: 'assigned', id, partition, offset, token: part(mark, partition) });

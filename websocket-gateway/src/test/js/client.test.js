@@ -388,3 +388,29 @@ test('a share group must be named', () => {
   assert.throws(() => client.share('mails'), /name the share group/);
   client.close();
 });
+
+test('a quiet subscription resumes where the server had read to', async () => {
+  const resumed = deferred();
+  const history = { partial: true, rest: [[0, 0, 1, -1]] };
+  const { client, sockets } = serverThat((frame) => {
+    if (frame.from?.tokens) resumed.resolve(frame.from.tokens);
+    return frame.type === 'sub' && { type: 'subbed', id: frame.id, positions: { 0: { offset: 1, token: 'old' } }, history };
+  });
+  const subscription = client.subscribe('t', { filter: { key: 'mira' }, from: { last: 5 } });
+  subscription.next();
+  await settled();
+  assert.deepEqual(subscription.history, history);
+  sockets[0].onmessage({ data: JSON.stringify({ type: 'position', id: subscription.id, positions: { 0: { offset: 101, token: 'new' } } }) });
+  sockets[0].close(1006);
+  assert.deepEqual(await resumed.promise, ['new']);
+  client.close();
+});
+
+test('a clock that is ahead does not renew the token early', async () => {
+  let asked = 0;
+  const { client } = serverThat(() => null, () => ({ expires: Date.now() - 1, expiresInMs: 3_600_000 }), { token: () => `token ${++asked}` });
+  client.subscribe('t').next();
+  for (let turn = 0; turn < 5; turn++) await settled();
+  assert.equal(asked, 1);
+  client.close();
+});

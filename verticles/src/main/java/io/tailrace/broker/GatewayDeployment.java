@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
-import io.tailrace.gateway.access.UserRates;
-import io.tailrace.gateway.log.Revocations;
-import io.tailrace.gateway.presence.Audience;
-import io.tailrace.gateway.presence.Signals;
-import io.tailrace.gateway.stream.EndUsers;
 import io.tailrace.broker.api.produce.SchemaValidation;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.HttpConfig;
@@ -21,6 +16,7 @@ import io.tailrace.gateway.GatewayPorts;
 import io.tailrace.gateway.GatewayVerticle;
 import io.tailrace.gateway.KafkaSockets;
 import io.tailrace.gateway.access.Access;
+import io.tailrace.gateway.access.UserRates;
 import io.tailrace.gateway.access.Visitor;
 import io.tailrace.gateway.admin.KafkaApis;
 import io.tailrace.gateway.admin.LagHistory;
@@ -29,9 +25,13 @@ import io.tailrace.gateway.admin.Traffic;
 import io.tailrace.gateway.http.NotReadyException;
 import io.tailrace.gateway.log.KeyIndexes;
 import io.tailrace.gateway.log.LogShards;
+import io.tailrace.gateway.log.Revocations;
 import io.tailrace.gateway.log.TailReaders;
+import io.tailrace.gateway.presence.Audience;
+import io.tailrace.gateway.presence.Signals;
 import io.tailrace.gateway.registry.SchemaRegistry;
 import io.tailrace.gateway.session.Admission;
+import io.tailrace.gateway.stream.EndUsers;
 import io.tailrace.log.disk.RealDisk;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -125,18 +125,22 @@ final class GatewayDeployment {
         Revocations revocations = new Revocations(vertx, peers.logs(), metadata, peers.apis(), node);
         followers.set(new Followers(keys, revocations));
         int nodeId = config.node().id();
-        EndUsers users = new EndUsers(revocations, new UserRates(), new Signals(vertx, nodeId, metadata), new Audience(vertx, nodeId, metadata));
+        EndUsers users = new EndUsers(
+                revocations,
+                new UserRates(),
+                new Signals(vertx, nodeId, metadata),
+                new Audience(vertx, nodeId, metadata));
         GatewayPorts ports = new GatewayPorts(
                 new ValidatedLogs(peers.logs(), metadata, new SchemaValidation(peers.registry())),
                 metadata,
                 door.access(),
                 peers.apis(),
                 peers.registry(),
- node,
+                node,
                 GatewayVerticle.sessions(),
                 new TailReaders(config.node().shards()),
- keys,
- users,
+                keys,
+                users,
                 (loop, context) -> kafkaLoop(kafka.open(loop, context)),
                 new HttpNewcomers(DescriptorReserve.ofThisProcess()),
                 new GatewayPorts.Telling(
