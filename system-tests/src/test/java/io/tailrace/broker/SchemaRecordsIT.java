@@ -311,7 +311,11 @@ final class SchemaRecordsIT {
         assertThat(records(send(zoe, "GET", "/v1/topics/orders/records?last=9", "")))
                 .singleElement()
                 .satisfies(it -> assertThat(json(it)).contains("zoe"));
-        assertThat(send(zoe, "POST", "/v1/topics/orders/records", "{\"key\":\"zoe\",\"encode\":{\"key\":true}}")
+        assertThat(send(
+                                zoe,
+                                "POST",
+                                "/v1/topics/orders/records",
+                                "{\"key\":\"zoe\",\"value\":null,\"encode\":{\"key\":true}}")
                         .statusCode())
                 .as("the stored key is another one")
                 .isEqualTo(403);
