@@ -14,6 +14,8 @@ import java.util.Map;
  * response since that transaction began. Any other request gets CONCURRENT_TRANSACTIONS. A live client retries on the same
  * connection and succeeds; on an abandoned connection there is no retry.
  *
+ * <p>No proof is needed after an EndTxn that raised the epoch: no earlier request has the new epoch.
+ *
  * <p>This is soft state: after a change of coordinator, each connection must prove again that it is in use.
  */
 final class StaleRequestFilter {
@@ -24,8 +26,15 @@ final class StaleRequestFilter {
     /** By transactional id, connections by which a response went out since the id's transaction last began or ended; the oldest first. */
     private final Map<String, ArrayDeque<Long>> answered = new HashMap<>();
 
+    /** By transactional id, the epoch that the last EndTxn assigned, until a transaction begins with it. */
+    private final Map<String, Short> unusedEpochs = new HashMap<>();
+
     /** Whether a request by this connection is timely. It is from then on, as it gets a response now. */
-    boolean prove(String transactionalId, long connectionId) {
+    boolean prove(String transactionalId, short epoch, long connectionId) {
+        Short unused = unusedEpochs.get(transactionalId);
+        if (unused != null && unused == epoch) {
+            return true;
+        }
         ArrayDeque<Long> known = answered.computeIfAbsent(transactionalId, first -> new ArrayDeque<>(1));
         if (known.contains(connectionId)) {
             return true;
@@ -42,10 +51,17 @@ final class StaleRequestFilter {
         ArrayDeque<Long> only = new ArrayDeque<>(1);
         only.add(connectionId);
         answered.put(transactionalId, only);
+        unusedEpochs.remove(transactionalId);
+    }
+
+    /** A transaction ended, and the producer continues with this new epoch. */
+    void epochRaised(String transactionalId, short epoch) {
+        unusedEpochs.put(transactionalId, epoch);
     }
 
     /** A transaction began or ended, and no connection had to do with it. */
     void forget(String transactionalId) {
         answered.remove(transactionalId);
+        unusedEpochs.remove(transactionalId);
     }
 }

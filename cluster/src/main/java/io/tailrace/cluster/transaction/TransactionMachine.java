@@ -245,6 +245,9 @@ public final class TransactionMachine
             return Ended.refused(Errors.CONCURRENT_TRANSACTIONS);
         }
         turned(known, end.protocol());
+        if (!(end.protocol() instanceof SharedEpoch)) {
+            connections.epochRaised(known.transactionalId(), next.producerEpoch());
+        }
         if (next.status().isEnding()) {
             decide(next, turn);
         } else {
@@ -254,7 +257,8 @@ public final class TransactionMachine
     }
 
     private boolean isTimely(Transaction known, TransactionRequest.Protocol protocol) {
-        return !(protocol instanceof SharedEpoch by) || connections.prove(known.transactionalId(), by.connectionId());
+        return !(protocol instanceof SharedEpoch by)
+                || connections.prove(known.transactionalId(), known.producerEpoch(), by.connectionId());
     }
 
     /** The request begins or ends the transaction. */

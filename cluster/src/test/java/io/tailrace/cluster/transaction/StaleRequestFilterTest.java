@@ -6,6 +6,8 @@ import static io.tailrace.cluster.transaction.TransactionHarness.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.transaction.TransactionAnswer.Begun;
+import io.tailrace.cluster.transaction.TransactionAnswer.Done;
+import io.tailrace.cluster.transaction.TransactionAnswer.Ended;
 import io.tailrace.cluster.transaction.TransactionRequest.Protocol;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +45,24 @@ final class StaleRequestFilterTest {
         harness.tellPartitions();
         assertThat(add(producer, 2)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
         assertThat(harness.status()).isEqualTo(TransactionStatus.COMPLETE_COMMIT);
+    }
+
+    @Test
+    void theFirstRequestOfANewEpochWaitsForTheMarkersAndSucceeds() {
+        Begun producer = harness.begin();
+        add(producer, 1);
+        Ended ended = harness.end(producer, true, TransactionHarness.OWN_EPOCH);
+        Begun next = new Begun(Errors.NONE, ended.producerId(), ended.producerEpoch());
+
+        long ticket = harness.send(
+                TransactionHarness.addition(next, TransactionHarness.FIRST, TransactionHarness.SHARED_EPOCH));
+        assertThat(harness.isOpen(ticket)).isTrue();
+        harness.tellPartitions();
+
+        assertThat(harness.answer(ticket, Done.class).error()).isEqualTo(Errors.NONE);
+        assertThat(end(next, 2))
+                .as("another connection must prove itself again")
+                .isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
     }
 
     @Test

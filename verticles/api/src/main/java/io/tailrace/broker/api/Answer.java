@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /** What the API handlers have in common when they read the controller's answers. */
 public final class Answer {
 
+    /** How long a node may take for its own part of a request whose timeout is meant for other nodes. */
+    public static final int LOCAL_WORK_TIMEOUT_MS = 5_000;
+
     private Answer() {}
 
     /**
@@ -42,8 +45,11 @@ public final class Answer {
         return Outcome.refused(error, String.valueOf(error.message()));
     }
 
-    /** A client's time-out as the controller takes it; some clients send 0 or less to say "do not wait", which is "a moment" here. */
+    /**
+     * Returns the timeout for a request to the controller. Clients send 0 or a few milliseconds to say "do not wait for other
+     * brokers", but the controller's own write still needs time.
+     */
     public static long timeoutMs(int timeoutMs) {
-        return Math.max(1, timeoutMs);
+        return timeoutMs < 100 ? LOCAL_WORK_TIMEOUT_MS : timeoutMs;
     }
 }

@@ -16,9 +16,14 @@ import org.jspecify.annotations.Nullable;
  * Requests to delete the first records of partitions (KIP-107). The leader raises the start of its log at once; the request is answered when every
  * replica that lives has raised its own too, so that what was deleted is not to be had again when another one leads.
  *
+ * <p>As in Kafka, the request's timeout covers only the wait for other replicas, not the leader's own sync.
+ *
  * <p>Few at a time: all that wait are looked at after each turn.
  */
 final class Deletions {
+
+    /** How long a request may wait for the leader's own sync after its timeout. */
+    private static final long MAX_SYNC_WAIT_MS = 30_000;
 
     /** One request. */
     private final class Pending extends DeadlineWheel.Deadline {
@@ -30,6 +35,9 @@ final class Deletions {
 
         private final long[] targets;
 
+        /** True after the request's timeout, when it waits only for the leader's sync. */
+        private boolean isOverdue;
+
         Pending(Call<?> call, int parts) {
             this.call = call;
             this.results = new DeleteRecords.Result[parts];
@@ -37,7 +45,7 @@ final class Deletions {
             this.targets = new long[parts];
         }
 
-        /** Whether nothing is waited for any more. */
+        /** Updates the results, and returns true if the request can be answered. */
         boolean look() {
             boolean decided = true;
             for (int part = 0; part < waiting.length; part++) {
@@ -45,7 +53,7 @@ final class Deletions {
                 if (partition != null) {
                     results[part] = progress(partition, targets[part]);
                     if (results[part].error() == Errors.REQUEST_TIMED_OUT) {
-                        decided = false;
+                        decided &= isOverdue && partition.log().isStartDurable();
                     } else {
                         waiting[part] = null;
                     }
@@ -60,9 +68,14 @@ final class Deletions {
 
         @Override
         void expire(long nowMs) {
-            pending.remove(this);
-            look();
-            answer();
+            boolean wasOverdue = isOverdue;
+            isOverdue = true;
+            if (look() || wasOverdue) {
+                pending.remove(this);
+                answer();
+            } else {
+                deadlines.add(this, nowMs + MAX_SYNC_WAIT_MS);
+            }
         }
     }
 
@@ -92,11 +105,12 @@ final class Deletions {
                 asked.results[i] = refused(Errors.KAFKA_STORAGE_ERROR);
             }
         }
-        if (asked.look() || nowMs >= request.deadlineMs()) {
+        asked.isOverdue = nowMs >= request.deadlineMs();
+        if (asked.look()) {
             asked.answer();
         } else {
             pending.add(asked);
-            deadlines.add(asked, request.deadlineMs());
+            deadlines.add(asked, asked.isOverdue ? nowMs + MAX_SYNC_WAIT_MS : request.deadlineMs());
         }
     }
 
