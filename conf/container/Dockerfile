@@ -21,11 +21,12 @@ LABEL org.opencontainers.image.title="Tailrace" org.opencontainers.image.license
 WORKDIR /opt/tailrace
 COPY --from=build /tailrace .
 COPY conf/container/tailrace.properties conf/tailrace.properties
-COPY conf/container/entrypoint bin/entrypoint
+# nc and cub are what health checks of compose files call.
+COPY conf/container/entrypoint conf/container/nc conf/container/cub bin/
 # Files for Kafka's images find their paths: Kafka's tools, with and without .sh, the start script, and folders for data, secrets and configuration.
 RUN useradd --system --uid 10001 tailrace \
  && mkdir -p /var/lib/tailrace /var/lib/kafka/data /etc/kafka/docker /etc/kafka/secrets /etc/confluent/docker /mnt/shared/config \
- && chown tailrace . /var/lib/tailrace /var/lib/kafka/data && chmod 755 bin/entrypoint \
+ && chown tailrace . /var/lib/tailrace /var/lib/kafka/data && chmod 755 bin/entrypoint bin/nc bin/cub \
  && ln -s /opt/tailrace /opt/kafka \
  && ln -s /opt/tailrace/bin/entrypoint /etc/kafka/docker/run && ln -s /opt/tailrace/bin/entrypoint /etc/confluent/docker/run \
  && for tool in bin/kafka-*.sh; do ln -s "${tool##*/}" "${tool%.sh}"; done

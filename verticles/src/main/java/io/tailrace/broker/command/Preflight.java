@@ -43,6 +43,7 @@ final class Preflight {
      */
     static List<String> check(BrokerConfig config) {
         List<String> warnings = new ArrayList<>(config.warnings());
+        ZooKeeperCheck.check(config).ifPresent(warnings::add);
         openFiles(LIMITS).ifPresent(limit -> descriptors(limit, warnings));
         writable("log.dirs", config.storage().dirs());
         writable("metadata.log.dir", List.of(config.metadata().dir()));
