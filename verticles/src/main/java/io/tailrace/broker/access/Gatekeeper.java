@@ -149,7 +149,10 @@ public final class Gatekeeper {
                 return new SaslAuthenticator(
                         vertx,
                         new SaslAuthenticator.Terms(
-                                sasl.mechanisms(), sasl.issuer().map(this::tokensOf), sasl.longestLoginMs()),
+                                sasl.mechanisms(),
+                                sasl.issuer().map(this::tokensOf),
+                                sasl.kerberos(),
+                                sasl.longestLoginMs()),
                         passwords(listener).orElseThrow(),
                         delegationTokens,
                         audit);

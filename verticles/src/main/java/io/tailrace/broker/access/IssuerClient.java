@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.access;
 
+import io.tailrace.broker.nodes.JvmProxy;
 import io.tailrace.protocol.tls.TlsStores;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -46,10 +47,7 @@ final class IssuerClient {
     }
 
     private Future<Buffer> send(HttpMethod method, URI address, Map<String, String> headers, Buffer body) {
-        RequestOptions options = new RequestOptions()
-                .setMethod(method)
-                .setAbsoluteURI(address.toString())
-                .setTimeout(TIMEOUT_MS);
+        RequestOptions options = JvmProxy.requestTo(address).setMethod(method).setTimeout(TIMEOUT_MS);
         headers.forEach(options::putHeader);
         return client.compose(it -> it.request(options))
                 .compose(request -> request.send(body).compose(IssuerClient::body))

@@ -3,6 +3,7 @@ package io.tailrace.broker.access;
 
 import io.tailrace.broker.api.token.DelegationTokens;
 import io.tailrace.broker.audit.AuditLog;
+import io.tailrace.broker.config.KerberosConfig;
 import io.tailrace.broker.net.ConnectionAuthenticator;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.cluster.access.GroupedPrincipal;
@@ -43,8 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates clients by SASL (KIP-43, KIP-152): PLAIN, SCRAM (RFC 5802), or OAUTHBEARER (RFC 7628), with the server sides of
- * kafka-clients.
+ * Authenticates clients by SASL (KIP-43, KIP-152): PLAIN, SCRAM (RFC 5802), OAUTHBEARER (RFC 7628) or GSSAPI (RFC 4752), with the
+ * server sides of kafka-clients and the JDK.
  *
  * <pre>
  * state    | SaslHandshake                     | SaslAuthenticate
@@ -102,9 +103,14 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
      * How the clients of a listener can log in.
      *
      * @param tokens the check for tokens, if the listener accepts any
+     * @param kerberos the service's identity, if the listener accepts Kerberos tickets
      * @param longestLoginMs 0 if a login does not end by itself
      */
-    record Terms(List<String> mechanisms, Optional<TokenCheck> tokens, long longestLoginMs) {}
+    record Terms(
+            List<String> mechanisms,
+            Optional<TokenCheck> tokens,
+            Optional<KerberosConfig> kerberos,
+            long longestLoginMs) {}
 
     SaslAuthenticator(
             Vertx vertx,
@@ -169,6 +175,9 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
         if (mechanism.equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)) {
             tokenLogin = new TokenLogin(terms.tokens().orElseThrow());
             return new OAuthBearerSaslServer(tokenLogin);
+        }
+        if (mechanism.equals(KerberosConfig.MECHANISM)) {
+            return new KerberosServer(terms.kerberos().orElseThrow());
         }
         if (mechanism.equals(PLAIN)) {
             return new PlainSaslServer(answeringFor(Optional.empty()));

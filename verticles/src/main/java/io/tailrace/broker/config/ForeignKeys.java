@@ -26,8 +26,9 @@ final class ForeignKeys {
     private static final String OWN_THREADS = "Tailrace has event loops and shards instead of thread pools";
 
     private static final List<Family> HARMLESS = List.of(
+            Family.of("sasl\\.kerberos\\..*", "a node checks tickets with its keytab, and needs no ticket of its own"),
             Family.of(
-                    "sasl\\.(kerberos|login|oauthbearer)\\..*|sasl\\.client\\..*|sasl\\.server\\.max\\.receive\\.size",
+                    "sasl\\.(login|oauthbearer)\\..*|sasl\\.client\\..*|sasl\\.server\\.max\\.receive\\.size",
                     "users log in with SCRAM or PLAIN, which it does not concern"),
             Family.of(
                     "ssl\\.(protocol|provider|(key|trust)manager\\.algorithm|secure\\.random\\.implementation|allow\\..*)",
@@ -55,7 +56,7 @@ final class ForeignKeys {
             Family.of("remote\\..*|rlmm\\..*", "there is no tiered storage"),
             Family.of(
                     "metrics?\\..*|kafka\\.metrics\\..*|auto\\.include\\.jmx\\.reporter|telemetry\\..*|client\\.metrics\\..*",
-                    "metrics are served at /metrics"),
+                    "metrics are served at /metrics, and by JMX if JMX_PORT is set"),
             Family.of(
                     "(.*\\.)?purgatory\\..*|fetch\\.purgatory.*|delete\\.records\\.purgatory.*|producer\\.purgatory.*",
                     "waiting requests wait in another way"),

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.types.Password;
@@ -41,10 +42,15 @@ public record SecurityConfig(
      *
      * @param users passwords for PLAIN, by name, beside the users that the cluster knows
      * @param issuer the issuer of accepted tokens, if any
+     * @param kerberos the service's identity, if the listener accepts Kerberos tickets
      * @param longestLoginMs after which a client has to log in again; 0 for never
      */
     public record Sasl(
-            List<String> mechanisms, Map<String, String> users, Optional<TokenIssuer> issuer, long longestLoginMs) {
+            List<String> mechanisms,
+            Map<String, String> users,
+            Optional<TokenIssuer> issuer,
+            Optional<KerberosConfig> kerberos,
+            long longestLoginMs) {
 
         /** Without the passwords. */
         @Override
@@ -68,7 +74,8 @@ public record SecurityConfig(
 
     static final String OAUTHBEARER = "OAUTHBEARER";
 
-    private static final Set<String> MECHANISMS = Set.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", OAUTHBEARER);
+    private static final Set<String> MECHANISMS =
+            Set.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", OAUTHBEARER, KerberosConfig.MECHANISM);
 
     private static final Set<String> AUTHORIZERS = Set.of(
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer");
@@ -76,9 +83,9 @@ public record SecurityConfig(
     private static final Key<List<String>> ENABLED = Key.list(
             "sasl.enabled.mechanisms",
             "SCRAM-SHA-256,SCRAM-SHA-512",
-            "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, separated by commas",
+            "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI, separated by commas",
             "SASL mechanisms of SASL_PLAINTEXT and SASL_SSL listeners. Create users with kafka-configs.sh. OAUTHBEARER"
-                    + " accepts tokens of your identity provider.");
+                    + " accepts tokens of your identity provider, and GSSAPI accepts Kerberos tickets.");
     private static final Key<Long> LONGEST_LOGIN = Key.number(
             "connections.max.reauth.ms",
             0,
@@ -126,7 +133,7 @@ public record SecurityConfig(
     static final List<Key<?>> KEYS = Stream.concat(
                     TlsConfig.KEYS.stream(),
                     Stream.concat(
-                            TokenIssuer.KEYS.stream(),
+                            Stream.concat(TokenIssuer.KEYS.stream(), KerberosConfig.KEYS.stream()),
                             Stream.of(
                                     ENABLED,
                                     LONGEST_LOGIN,
@@ -141,7 +148,7 @@ public record SecurityConfig(
 
     private static final Pattern OF_LISTENER = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
     private static final Pattern OF_MECHANISM =
-            Pattern.compile("(plain|scram-sha-256|scram-sha-512|oauthbearer)\\.sasl\\.jaas\\.config"
+            Pattern.compile("(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\\.sasl\\.jaas\\.config"
                     + "|oauthbearer\\.sasl\\.server\\.callback\\.handler\\.class");
 
     /** Whether a key sets something for one listener: {@code listener.name.NAME.} and a key of this area. */
@@ -151,7 +158,8 @@ public record SecurityConfig(
                 && (OF_MECHANISM.matcher(matcher.group(1)).matches()
                         || ENABLED.name().equals(matcher.group(1))
                         || LONGEST_LOGIN.name().equals(matcher.group(1))
-                        || Stream.concat(TlsConfig.KEYS.stream(), TokenIssuer.KEYS.stream())
+                        || Stream.of(TlsConfig.KEYS, TokenIssuer.KEYS, KerberosConfig.KEYS)
+                                .flatMap(List::stream)
                                 .anyMatch(key -> key.name().equals(matcher.group(1))));
     }
 
@@ -183,10 +191,16 @@ public record SecurityConfig(
         if (mechanisms.isEmpty() || !MECHANISMS.containsAll(mechanisms)) {
             settings.problem(ENABLED.name() + " = " + mechanisms + ": must be " + ENABLED.allowed());
         }
+        Optional<KerberosConfig> kerberos = mechanisms.contains(KerberosConfig.MECHANISM)
+                ? KerberosConfig.from(settings, listener)
+                : Optional.empty();
         return new Sasl(
-                mechanisms,
+                mechanisms.stream()
+                        .filter(name -> kerberos.isPresent() || !name.equals(KerberosConfig.MECHANISM))
+                        .toList(),
                 users(settings, listener),
                 mechanisms.contains(OAUTHBEARER) ? TokenIssuer.from(settings, listener) : Optional.empty(),
+                kerberos,
                 settings.get(listener, LONGEST_LOGIN));
     }
 
@@ -209,24 +223,30 @@ public record SecurityConfig(
      * that is unreadable.
      */
     static Map<String, String> loginOptions(Settings settings, ListenerAddress listener, String mechanism) {
+        Map<String, String> options = new HashMap<>();
+        loginModules(settings, listener, mechanism).forEach(module -> module.getOptions()
+                .forEach((option, value) -> options.put(option, String.valueOf(value))));
+        return options;
+    }
+
+    /** Returns the login modules of a mechanism. For PLAIN and GSSAPI they may also come from the JVM's JAAS file. */
+    static List<AppConfigurationEntry> loginModules(Settings settings, ListenerAddress listener, String mechanism) {
         String key = mechanism.toLowerCase(Locale.ROOT) + "." + JAAS.name();
         Optional<String> jaas = settings.get(listener, JAAS.named(key));
-        boolean hasFile = mechanism.equals("PLAIN") && System.getProperty(JaasUtils.JAVA_LOGIN_CONFIG_PARAM) != null;
+        boolean hasFile =
+                !mechanism.equals(OAUTHBEARER) && System.getProperty(JaasUtils.JAVA_LOGIN_CONFIG_PARAM) != null;
         if (jaas.isEmpty() && !hasFile) {
-            return Map.of();
+            return List.of();
         }
         Map<String, ?> own = jaas.map(text -> Map.of(key, new Password(text))).orElse(Map.of());
-        Map<String, String> options = new HashMap<>();
         try {
-            JaasContext.loadServerContext(new ListenerName(listener.name()), mechanism, own)
-                    .configurationEntries()
-                    .forEach(entry ->
-                            entry.getOptions().forEach((option, value) -> options.put(option, String.valueOf(value))));
+            return JaasContext.loadServerContext(new ListenerName(listener.name()), mechanism, own)
+                    .configurationEntries();
         } catch (KafkaException | IllegalArgumentException unreadable) {
             settings.problem("listener.name." + listener.name().toLowerCase(Locale.ROOT) + "." + key
                     + (jaas.isPresent() ? " cannot be read" : " is not set, and: " + unreadable.getMessage()));
+            return List.of();
         }
-        return options;
     }
 
     private static Optional<Acls> acls(Settings settings) {

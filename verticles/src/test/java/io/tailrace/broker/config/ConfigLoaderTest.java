@@ -367,7 +367,7 @@ class ConfigLoaderTest {
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("this part of TLS and SASL is not there");
         assertThatThrownBy(() -> BrokerConfig.of(
-                        Map.of("listeners", "SASL_PLAINTEXT://localhost:9093", "sasl.enabled.mechanisms", "GSSAPI")))
+                        Map.of("listeners", "SASL_PLAINTEXT://localhost:9093", "sasl.enabled.mechanisms", "NTLM")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("SCRAM-SHA-256");
     }
@@ -384,7 +384,8 @@ class ConfigLoaderTest {
                 "listener.name.sasl_plaintext.plain.sasl.jaas.config",
                 "org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\" user_c=\"d\";"));
         assertThat(config.security().sasl().get("SASL_PLAINTEXT"))
-                .isEqualTo(new SecurityConfig.Sasl(List.of("PLAIN"), Map.of("a", "b", "c", "d"), Optional.empty(), 0));
+                .isEqualTo(new SecurityConfig.Sasl(
+                        List.of("PLAIN"), Map.of("a", "b", "c", "d"), Optional.empty(), Optional.empty(), 0));
     }
 
     private Path file(String text) throws IOException {

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.foreign;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.BrokerFixture;
+import io.tailrace.broker.FreePorts;
+import io.tailrace.broker.config.BrokerConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Java and librdkafka clients log in with tickets of MIT's KDC. Needs krb5-kdc, krb5-admin-server, krb5-user, libsasl2-modules-gssapi-mit and kcat. */
+@Tag("foreign-clients")
+final class KerberosIT {
+
+    private static final String REALM = "TAILRACE.TEST";
+    private static final String KRB5_CONF = "java.security.krb5.conf";
+    private static final String JAAS_KEY = "listener.name.sasl_plaintext.gssapi.sasl.jaas.config";
+
+    @TempDir
+    static Path dir;
+
+    private static Process kdc;
+    private static BrokerFixture broker;
+
+    @BeforeAll
+    static void start() throws Exception {
+        Files.writeString(
+                dir.resolve("krb5.conf"),
+                """
+                [libdefaults]
+                default_realm = %1$s
+                dns_lookup_kdc = false
+                dns_lookup_realm = false
+                dns_canonicalize_hostname = false
+                qualify_shortname = ""
+                udp_preference_limit = 1
+                [realms]
+                %1$s = {
+                  kdc = 127.0.0.1:%2$d
+                  kdc_listen = 127.0.0.1:%2$d
+                  kdc_tcp_listen = 127.0.0.1:%2$d
+                  database_name = %3$s/principals
+                  key_stash_file = %3$s/stash
+                }
+                """
+                        .formatted(REALM, FreePorts.one(), dir));
+        run("kdb5_util", "create", "-s", "-P", "master");
+        addPrincipal("kafka/localhost", "service");
+        addPrincipal("alice", "alice");
+        addPrincipal("bob", "bob");
+        addPrincipal("carol", "carol");
+        addPrincipal("etl/batch", "etl");
+        addPrincipal("stranger/batch", "stranger");
+        kdc = new ProcessBuilder(inRealm("krb5kdc", "-n"))
+                .redirectErrorStream(true)
+                .redirectOutput(dir.resolve("kdc.log").toFile())
+                .start();
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> run("kinit", "-k", "-t", "alice.keytab", "alice"));
+        System.setProperty(KRB5_CONF, dir.resolve("krb5.conf").toString());
+        int port = FreePorts.one();
+        broker = BrokerFixture.start(
+                dir.resolve("data"),
+                "listeners",
+                "SASL_PLAINTEXT://127.0.0.1:" + port,
+                "advertised.listeners",
+                "SASL_PLAINTEXT://localhost:" + port,
+                "sasl.enabled.mechanisms",
+                "GSSAPI,SCRAM-SHA-256",
+                "sasl.kerberos.service.name",
+                "kafka",
+                "sasl.kerberos.principal.to.local.rules",
+                "RULE:[2:$1@$0](etl@.*)s/@.*/-job/,RULE:[1:$1]",
+                "connections.max.reauth.ms",
+                "2000",
+                JAAS_KEY,
+                jaas("kafka/localhost", "service"),
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users",
+                "User:alice;User:carol;User:etl-job");
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        System.clearProperty(KRB5_CONF);
+        kdc.destroyForcibly().waitFor();
+        broker.close();
+    }
+
+    @Test
+    void aJavaClientWritesAndLibrdkafkaReads() throws Exception {
+        try (KafkaProducer<byte[], byte[]> producer =
+                new KafkaProducer<>(client("alice", "alice"), new ByteArraySerializer(), new ByteArraySerializer())) {
+            producer.send(new ProducerRecord<>("tickets", "admitted".getBytes(UTF_8)))
+                    .get();
+            // The connection logs in again, and is not replaced.
+            await().atMost(Duration.ofSeconds(60)).until(() -> {
+                producer.send(new ProducerRecord<>("tickets", "again".getBytes(UTF_8)))
+                        .get();
+                return producer.metrics().entrySet().stream()
+                        .anyMatch(it -> it.getKey().name().equals("successful-reauthentication-total")
+                                && (double) it.getValue().metricValue() > 0);
+            });
+        }
+
+        assertThat(run(
+                        "kcat",
+                        "-C",
+                        "-b",
+                        address(),
+                        "-t",
+                        "tickets",
+                        "-c",
+                        "1",
+                        "-X",
+                        "security.protocol=SASL_PLAINTEXT",
+                        "-X",
+                        "sasl.mechanism=GSSAPI",
+                        "-X",
+                        "sasl.kerberos.service.name=kafka",
+                        "-X",
+                        "sasl.kerberos.principal=alice",
+                        "-X",
+                        "sasl.kerberos.keytab=alice.keytab"))
+                .isEqualTo("admitted\n");
+    }
+
+    @Test
+    void rulesNameTheUser() throws Exception {
+        createTopic("etl/batch", "etl");
+        assertThatThrownBy(() -> createTopic("bob", "bob")).hasCauseInstanceOf(TopicAuthorizationException.class);
+        assertThatThrownBy(() -> createTopic("stranger/batch", "stranger"))
+                .hasCauseInstanceOf(SaslAuthenticationException.class);
+    }
+
+    @Test
+    void aNewKeyOfTheServiceNeedsNoRestart() throws Exception {
+        run("kadmin.local", "-q", "ktadd -k service.keytab kafka/localhost");
+
+        createTopic("carol", "carol");
+    }
+
+    @Test
+    void aKeytabOfAnotherPrincipalStopsTheStart() {
+        assertThatThrownBy(() -> BrokerConfig.of(Map.of(
+                        "listeners",
+                        "SASL_PLAINTEXT://127.0.0.1:0",
+                        "sasl.enabled.mechanisms",
+                        "GSSAPI",
+                        JAAS_KEY,
+                        jaas("kafka/localhost", "bob"))))
+                .hasMessageContaining("has no usable key for kafka/localhost@" + REALM);
+    }
+
+    private static void createTopic(String principal, String keytab) throws Exception {
+        try (Admin admin = Admin.create(client(principal, keytab))) {
+            admin.createTopics(List.of(new NewTopic("of-" + keytab, 1, (short) 1)))
+                    .all()
+                    .get();
+        }
+    }
+
+    private static Map<String, Object> client(String principal, String keytab) {
+        return Map.of(
+                "bootstrap.servers", address(),
+                "security.protocol", "SASL_PLAINTEXT",
+                "sasl.mechanism", "GSSAPI",
+                "sasl.kerberos.service.name", "kafka",
+                "sasl.jaas.config", jaas(principal, keytab));
+    }
+
+    private static String address() {
+        return broker.address("SASL_PLAINTEXT").replace("127.0.0.1", "localhost");
+    }
+
+    private static String jaas(String principal, String keytab) {
+        return "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true refreshKrb5Config=true"
+                + " keyTab=\"%s.keytab\" principal=\"%s@%s\";".formatted(dir.resolve(keytab), principal, REALM);
+    }
+
+    private static void addPrincipal(String principal, String keytab) throws Exception {
+        run("kadmin.local", "-q", "addprinc -randkey " + principal);
+        run("kadmin.local", "-q", "ktadd -k " + keytab + ".keytab " + principal);
+    }
+
+    private static String run(String... command) throws Exception {
+        return ForeignTools.run(dir, dir, inRealm(command).toArray(String[]::new));
+    }
+
+    private static List<String> inRealm(String... command) {
+        List<String> all = new ArrayList<>(List.of(
+                "env",
+                "PATH=" + System.getenv("PATH") + ":/usr/sbin",
+                "KRB5_CONFIG=" + dir.resolve("krb5.conf"),
+                "KRB5_KDC_PROFILE=" + dir.resolve("krb5.conf"),
+                "KRB5CCNAME=FILE:" + dir.resolve("tickets")));
+        all.addAll(List.of(command));
+        return all;
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.access;
+
+import io.tailrace.broker.config.KerberosConfig;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import javax.security.auth.Subject;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.sasl.AuthorizeCallback;
+import javax.security.sasl.Sasl;
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.security.kerberos.KerberosName;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Kerberos login, by the JDK's GSSAPI mechanism. Only {@link #evaluateResponse} may block, as it reads the keytab. It runs
+ * on a worker, one call at a time.
+ */
+final class KerberosServer implements SaslServer {
+
+    private final KerberosConfig config;
+    private volatile @Nullable SaslServer delegate;
+
+    KerberosServer(KerberosConfig config) {
+        this.config = config;
+    }
+
+    @Override
+    public byte @Nullable [] evaluateResponse(byte[] token) throws SaslException {
+        Subject service = new Subject(false, Set.of(config.principal()), Set.of(), Set.of(config.keys()));
+        try {
+            return Subject.callAs(service, () -> delegate().evaluateResponse(token));
+        } catch (CompletionException failure) {
+            // The JDK's own message is "GSS initiate failed". The last cause has the reason, such as a clock skew.
+            Throwable reason = failure;
+            while (reason.getCause() != null) {
+                reason = reason.getCause();
+            }
+            throw new SaslException(Objects.requireNonNullElse(reason.getMessage(), reason.toString()), failure);
+        }
+    }
+
+    private SaslServer delegate() throws SaslException {
+        SaslServer server = delegate;
+        if (server == null) {
+            // Without a host name, the JDK uses the subject's principal and does not ask DNS for a canonical name.
+            server = Sasl.createSaslServer(
+                    KerberosConfig.MECHANISM, config.serviceName(), null, Map.of(), this::authorize);
+            delegate = Objects.requireNonNull(server, "this JVM has no GSSAPI mechanism");
+        }
+        return server;
+    }
+
+    /** As in Kafka, the user always comes from the ticket, never from the identity that the client asks for. */
+    private void authorize(Callback[] callbacks) throws IOException, UnsupportedCallbackException {
+        for (Callback callback : callbacks) {
+            if (!(callback instanceof AuthorizeCallback client)) {
+                throw new UnsupportedCallbackException(callback);
+            }
+            client.setAuthorizedID(config.shortNamer().shortName(KerberosName.parse(client.getAuthenticationID())));
+            client.setAuthorized(true);
+        }
+    }
+
+    @Override
+    public String getMechanismName() {
+        return KerberosConfig.MECHANISM;
+    }
+
+    @Override
+    public boolean isComplete() {
+        SaslServer server = delegate;
+        return server != null && server.isComplete();
+    }
+
+    @Override
+    public String getAuthorizationID() {
+        return Objects.requireNonNull(delegate).getAuthorizationID();
+    }
+
+    @Override
+    public @Nullable Object getNegotiatedProperty(String name) {
+        return null;
+    }
+
+    @Override
+    public byte[] unwrap(byte[] incoming, int offset, int length) {
+        throw new IllegalStateException("Kafka's protocol has no SASL security layer");
+    }
+
+    @Override
+    public byte[] wrap(byte[] outgoing, int offset, int length) {
+        throw new IllegalStateException("Kafka's protocol has no SASL security layer");
+    }
+
+    @Override
+    public void dispose() throws SaslException {
+        SaslServer server = delegate;
+        if (server != null) {
+            server.dispose();
+        }
+    }
+}
