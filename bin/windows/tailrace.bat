@@ -34,5 +34,14 @@ set "others=%given:-Xmx=%"
 set "others=%others:MaxHeapSize=%"
 set "begin="
 if "%kind%"=="broker" if not "%others%"=="%given%" set "begin=-Xms0"
+rem JMX of a broker, as by Kafka's scripts: docs/jmx.md.
+set "jmx="
+if not "%kind%"=="broker" goto java
+if not "%given:-javaagent=%"=="%given%" set "jmx=-Dtailrace.jmx=true"
+if defined JMX_PORT set "jmx=-Dcom.sun.management.jmxremote.port=%JMX_PORT% -Dcom.sun.management.jmxremote.rmi.port=%JMX_PORT%"
+if defined JMX_PORT if not defined KAFKA_JMX_OPTS set "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=false -Dcom.sun.management.jmxremote.ssl=false"
+if defined KAFKA_JMX_OPTS set jmx=-Dtailrace.jmx=true %jmx% %KAFKA_JMX_OPTS%
+
+:java
 rem Java 21 does not know the second flag, and need not.
-"%java%" -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow "@%home%\bin\jvm\common" "@%home%\bin\jvm\%kind%" %begin% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS% "-Dtailrace.home=%home%" -jar "%built%\tailrace.jar" %*
+"%java%" -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow "@%home%\bin\jvm\common" "@%home%\bin\jvm\%kind%" %begin% %jmx% %KAFKA_OPTS% %KAFKA_HEAP_OPTS% %TAILRACE_JVM_OPTS% "-Dtailrace.home=%home%" -jar "%built%\tailrace.jar" %*
