@@ -24,6 +24,7 @@ import io.tailrace.broker.log.PartitionLogVerticle;
 import io.tailrace.broker.log.ScrubVerticle;
 import io.tailrace.broker.log.ShardPorts;
 import io.tailrace.broker.log.ShardRules;
+import io.tailrace.broker.metrics.KafkaMBeans;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.Scrape;
 import io.tailrace.broker.net.KafkaWebSockets;
@@ -278,6 +279,7 @@ public final class Broker {
         live.onChange(changed ->
                 gatekeeper.tls(config.http().webSocketListener()).ifPresent(tls -> gateway.renew(tls.toOptions())));
         return answerOtherNodes()
+                .compose(answering -> KafkaMBeans.deployIfEnabled(vertx, nodeId, bus, view, metadata::setting, metrics))
                 .compose(answering -> gateway.start(
                         peers,
                         view,

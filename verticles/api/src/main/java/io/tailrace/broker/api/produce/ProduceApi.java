@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.api.produce;
 
+import io.tailrace.broker.api.Answer;
 import io.tailrace.broker.api.CurrentLeaders;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.request.Authorizer;
@@ -102,7 +103,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         ProduceSplit split = new ProduceSplit(bus, context.apiVersion() >= FIRST_WITH_TOPIC_IDS, refused);
         ProduceResponseData response = split(context, request, split);
         boolean silent = request.acks() == 0;
-        long deadlineMs = context.receivedMs() + Math.max(0, request.timeoutMs());
+        long deadlineMs = context.receivedMs() + timeoutMs(context, request);
         Future<Void> read = split.validate(split.read(check), validation);
         Future<?> sent = inTurn.run(
                         context.connectionId(),
@@ -119,6 +120,23 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             }
             return Future.succeededFuture(response);
         });
+    }
+
+    /** As in Kafka, a short timeout limits only the wait for followers. The leader's own sync gets more time. */
+    private int timeoutMs(RequestContext context, ProduceRequestData request) {
+        if (request.timeoutMs() >= Answer.LOCAL_WORK_TIMEOUT_MS) {
+            return request.timeoutMs();
+        }
+        ClusterImage image = metadata.image();
+        boolean awaitsFollowers = request.acks() == -1
+                && request.topicData().stream()
+                        .flatMap(topic -> (context.apiVersion() >= FIRST_WITH_TOPIC_IDS
+                                        ? image.topic(topic.topicId())
+                                        : image.topic(topic.name()))
+                                .stream())
+                        .anyMatch(topic ->
+                                topic.partitions().getFirst().replicas().size() > 1);
+        return awaitsFollowers ? Math.max(0, request.timeoutMs()) : Answer.LOCAL_WORK_TIMEOUT_MS;
     }
 
     private Future<Void> verify(RequestContext context, String transactionalId, ProduceSplit split) {
