@@ -158,14 +158,23 @@ final class ArrowsTest {
                 .resideInAnyPackage("io.tailrace.broker..", "io.tailrace.gateway..", "io.tailrace.client.."));
     }
 
+    /** Only the commands may also use the schema formats, to decode and encode records. */
     @Test
     void clientKnowsNoBroker() {
+        DescribedPredicate<JavaClass> others =
+                ours().and(not(resideInAnyPackage("io.tailrace.client..", "io.tailrace.protocol..")));
         check(noClasses()
                 .that()
                 .resideInAPackage("io.tailrace.client..")
+                .and()
+                .resideOutsideOfPackage("io.tailrace.client.cli")
                 .should()
-                .dependOnClassesThat(
-                        ours().and(not(resideInAnyPackage("io.tailrace.client..", "io.tailrace.protocol..")))));
+                .dependOnClassesThat(others));
+        check(noClasses()
+                .that()
+                .resideInAPackage("io.tailrace.client.cli")
+                .should()
+                .dependOnClassesThat(others.and(not(resideInAnyPackage("io.tailrace.schemas")))));
     }
 
     /** It is compiled with Vert.x 5 and runs on 4.5 too, which takes no promise there. */
