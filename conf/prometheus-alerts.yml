@@ -23,6 +23,12 @@ groups:
         annotations:
           summary: "{{ $value }} partitions have replicas that are not in sync"
 
+      - alert: TailraceOverloaded
+        expr: avg_over_time(tailrace_overload[10m]) > 0.5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} slows producers down; the cause is: {{ $labels.cause }}"
+
       - alert: TailraceMovesLackSpace
         expr: max by (job) (tailrace_moves_missing_bytes) > 0
         for: 10m

@@ -16,6 +16,7 @@ import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.RestingLog;
+import io.tailrace.log.segment.Prefetch;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.txn.AbortedTransaction;
 import java.nio.ByteBuffer;
@@ -197,6 +198,11 @@ public final class PartitionLog {
         } catch (StorageException e) {
             return new LogRead.Unavailable(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Returns the pages that {@link #read} will need, for another thread to load. The caller releases them. */
+    public Optional<Prefetch> prefetch(long offset, int maxBytes) {
+        return state.guarded(() -> Optional.ofNullable(segments().prefetch(offset, maxBytes)));
     }
 
     /** The first record below {@code toExclusive} whose timestamp is at least {@code timestampMs}. */

@@ -20,8 +20,25 @@ import org.jspecify.annotations.Nullable;
  *
  * @param acks 0, 1 or -1
  * @param deadlineMs until when to wait for replication, milliseconds since the epoch
+ * @param connectionId the client's connection, or {@link #NO_CONNECTION}. Connections share the rate of an overloaded shard
  */
-public record Append(Origin origin, short acks, long deadlineMs, List<Part> parts) implements LogRequest<Append.Reply> {
+public record Append(Origin origin, short acks, long deadlineMs, List<Part> parts, long connectionId)
+        implements LogRequest<Append.Reply> {
+
+    public static final long NO_CONNECTION = -1;
+
+    public Append(Origin origin, short acks, long deadlineMs, List<Part> parts) {
+        this(origin, acks, deadlineMs, parts, NO_CONNECTION);
+    }
+
+    /** Returns the size of all batches. */
+    public long bytes() {
+        long bytes = 0;
+        for (Part part : parts) {
+            bytes += part.records().remaining();
+        }
+        return bytes;
+    }
 
     /** The sender of an append; decides which checks apply. */
     public enum Origin {
@@ -42,7 +59,7 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
      * @param records one or more whole batches, from position to limit
      * @param terms what is known of the transaction that the batches are part of, or end; with the guard from {@link BeginVerification}, if the coordinator has
      *     confirmed the transaction since
-     * @param overtakes whether a batch of the same producer that should come before was refused on its way here
+     * @param earlierError the error of an earlier batch of this producer that was rejected before it reached the shard, or NONE
      * @param facts what was found in the one batch; null if it has not been read
      */
     public record Part(
@@ -50,7 +67,7 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
             int leaderEpoch,
             ByteBuffer records,
             TransactionTerms terms,
-            boolean overtakes,
+            Errors earlierError,
             @Nullable RecordFacts facts) {
 
         public Part(PartitionKey partition, int leaderEpoch, ByteBuffer records) {
@@ -58,15 +75,19 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
         }
 
         public Part(PartitionKey partition, int leaderEpoch, ByteBuffer records, TransactionTerms terms) {
-            this(partition, leaderEpoch, records, terms, false, null);
+            this(partition, leaderEpoch, records, terms, Errors.NONE, null);
         }
 
         public Part with(TransactionTerms known) {
-            return new Part(partition, leaderEpoch, records, known, overtakes, facts);
+            return new Part(partition, leaderEpoch, records, known, earlierError, facts);
+        }
+
+        public Part after(Errors error) {
+            return new Part(partition, leaderEpoch, records, terms, error, facts);
         }
 
         public Part read(RecordFacts found) {
-            return new Part(partition, leaderEpoch, records, terms, overtakes, found);
+            return new Part(partition, leaderEpoch, records, terms, earlierError, found);
         }
     }
 

@@ -16,6 +16,10 @@ public final class ByteBudget {
         this.left = new AtomicLong(Math.max(0, maxBytes));
     }
 
+    public long remaining() {
+        return Math.max(0, left.get());
+    }
+
     /** Takes up to {@code wanted} bytes; returns how many were granted, 0 if none are left. What is not used goes back by {@link #giveBack}. */
     public int take(int wanted) {
         while (true) {

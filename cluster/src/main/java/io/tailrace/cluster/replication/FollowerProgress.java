@@ -24,6 +24,13 @@ final class FollowerProgress {
     private long leaderEndAtLastFetch = -1;
     private int lastFetchedEpoch = -1;
 
+    // The leader's end at an earlier fetch, and its time. They stay until the follower has reached that offset.
+    private long markOffset = -1;
+    private long markMs = NEVER;
+
+    /** The time of the last mark that the follower has reached. */
+    private long reachedMarkMs = NEVER;
+
     /** It stood at the leader's end, and the leader has written nothing since. */
     private boolean atEnd;
 
@@ -67,6 +74,9 @@ final class FollowerProgress {
             syncedOffset = -1;
             logStartOffset = -1;
             leaderEndAtLastFetch = -1;
+            markOffset = -1;
+            markMs = NEVER;
+            reachedMarkMs = NEVER;
         }
         long fetchOffset = fetch.fetchOffset();
         long leaderEndOffset = fetch.logEndOffset();
@@ -74,6 +84,11 @@ final class FollowerProgress {
             lastCaughtUpMs = Math.max(lastCaughtUpMs, nowMs);
         } else if (leaderEndAtLastFetch >= 0 && fetchOffset >= leaderEndAtLastFetch) {
             lastCaughtUpMs = Math.max(lastCaughtUpMs, lastFetchMs);
+        }
+        if (fetchOffset >= markOffset) {
+            reachedMarkMs = markMs;
+            markOffset = leaderEndOffset;
+            markMs = nowMs;
         }
         endOffset = Math.max(endOffset, fetchOffset); // the network may bring an earlier fetch late
         syncedOffset = Math.max(syncedOffset, fetch.syncedOffset());
@@ -98,6 +113,23 @@ final class FollowerProgress {
     /** Whether it has all, or had all that there was at most {@code lagMs} ago. */
     boolean isCaughtUp(long leaderEndOffset, long nowMs, long lagMs) {
         return atEnd || endOffset >= leaderEndOffset || nowMs - lastCaughtUpMs <= lagMs;
+    }
+
+    /**
+     * Returns true if the follower lacks records that are older than {@code lagMs}. Under a steady load it may always be
+     * several responses behind, and so never be caught up, although it has every record a moment later.
+     */
+    boolean isLagging(long leaderEndOffset, long nowMs, long lagMs) {
+        return !isCaughtUp(leaderEndOffset, nowMs, lagMs) && nowMs - reachedMarkMs > lagMs;
+    }
+
+    String describeLag(long leaderEndOffset, long nowMs, long lagMs) {
+        if (lastFetchMs == NEVER) {
+            return "it has not fetched from this leader";
+        }
+        return nowMs - lastFetchMs > lagMs / 2
+                ? "it has not fetched for " + (nowMs - lastFetchMs) + " ms"
+                : "it copies too slowly and is " + (leaderEndOffset - endOffset) + " offsets behind";
     }
 
     /** The follower need not repeat the position that it has just sent, which is the leader's end. */

@@ -141,6 +141,21 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return follower != null && follower.isKept();
     }
 
+    List<Integer> replicas() {
+        return replicas.replicas();
+    }
+
+    /** Returns true if the node is in sync, or has been proposed. */
+    boolean isInSync(int node) {
+        return inSync.mayHold(node);
+    }
+
+    /** Describes how far a follower is behind, for the log. */
+    public String describeLag(int followerId, long logEndOffset, long nowMs) {
+        FollowerProgress follower = followers.get(followerId);
+        return follower == null ? "it is no replica" : follower.describeLag(logEndOffset, nowMs, replicaLagMaxMs);
+    }
+
     /** Whether {@link LeaderEvent.LogChanged} concerns any follower. */
     public boolean hasFollowerAtEnd() {
         for (FollowerProgress follower : followers.values()) {
@@ -375,7 +390,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     private boolean isLagging(@Nullable FollowerProgress follower, long logEndOffset, long nowMs) {
-        return follower != null && !follower.isCaughtUp(logEndOffset, nowMs, replicaLagMaxMs);
+        return follower != null && follower.isLagging(logEndOffset, nowMs, replicaLagMaxMs);
     }
 
     private LeaderEffect<T> proposal() {

@@ -26,6 +26,9 @@ public interface DiskFile extends AutoCloseable {
     /** Fills {@code target} from {@code position} as far as the file goes; returns the bytes read, 0 at or past the end. */
     int read(ByteBuffer target, long position);
 
+    /** Brings a range into the page cache, so that a later read does not wait for the device. Blocking; any thread. */
+    default void load(long position, long bytes) {}
+
     /** Makes the bytes and the length durable (fdatasync). Blocking; any thread. Never to be retried after a failure. */
     void sync();
 

@@ -2,9 +2,13 @@
 package io.tailrace.log.disk;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
@@ -78,6 +82,23 @@ final class RealDiskFile implements DiskFile {
         }
     }
 
+    /** Sends the range to the null device, which copies nothing (KAFKA-7504). Other systems read it. */
+    @Override
+    public void load(long position, long bytes) {
+        WritableByteChannel sink = NullDevice.CHANNEL;
+        try {
+            for (long done = 0; done < bytes; ) {
+                long sent = channel.transferTo(position + done, bytes - done, sink);
+                if (sent <= 0) {
+                    return;
+                }
+                done += sent;
+            }
+        } catch (IOException e) {
+            throw RealDisk.failure("read", path, e);
+        }
+    }
+
     @Override
     public void sync() {
         try {
@@ -108,6 +129,19 @@ final class RealDiskFile implements DiskFile {
             channel.close();
         } catch (IOException e) {
             throw RealDisk.failure("close", path, e);
+        }
+    }
+
+    /** Opened at the first use. No thread that loads pages is ever interrupted, which would close the channel. */
+    private static final class NullDevice {
+        static final WritableByteChannel CHANNEL = open();
+
+        private static WritableByteChannel open() {
+            try {
+                return FileChannel.open(Path.of("/dev/null"), StandardOpenOption.WRITE);
+            } catch (IOException absent) {
+                return Channels.newChannel(OutputStream.nullOutputStream());
+            }
         }
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.log.segment;
 
 import io.tailrace.log.segment.OpenFiles.Handle;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +116,13 @@ final class IndexFile {
         page.invalidate(this);
         pending = null;
         handle.close();
+    }
+
+    /** Returns a view of the entries for another thread. It holds a reference to the file. */
+    Prefetch.Index share() {
+        ByteBuffer buffer = pending;
+        byte[] waiting = buffer == null ? new byte[0] : Arrays.copyOf(buffer.array(), buffer.position());
+        return new Prefetch.Index(entriesInFile == 0 ? null : handle.share(), entriesInFile, ByteBuffer.wrap(waiting));
     }
 
     int entryBytes() {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The one page of index entries that a shard holds in memory: the last steps of a binary search fall into it. */
 final class IndexPage {
 
-    private static final int PAGE_BYTES = 4080; // a whole number of entries of either size
+    static final int PAGE_BYTES = 4080; // a whole number of entries of either size
 
     private final ByteBuffer bytes = ByteBuffer.allocateDirect(PAGE_BYTES);
     private @Nullable IndexFile owner;

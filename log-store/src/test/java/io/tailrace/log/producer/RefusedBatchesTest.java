@@ -3,6 +3,7 @@ package io.tailrace.log.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 class RefusedBatchesTest {
@@ -11,8 +12,8 @@ class RefusedBatchesTest {
 
     @Test
     void whatComesBehindARefusedBatchHasToWaitForIt() {
-        refused.add("t-0", 7, (short) 0, 10, 0);
-        refused.add("t-0", 7, (short) 0, 20, 0);
+        refused.add("t-0", 7, (short) 0, 10, Errors.NOT_ENOUGH_REPLICAS, 0);
+        refused.add("t-0", 7, (short) 0, 20, Errors.NOT_ENOUGH_REPLICAS, 0);
 
         assertThat(precede("t-0", 7, 0, 20, 1)).isTrue();
         assertThat(precede("t-0", 7, 0, 10, 1)).as("itself").isFalse();
@@ -23,26 +24,39 @@ class RefusedBatchesTest {
 
     @Test
     void isForgottenSomeTimeAfterItCameLast() {
-        refused.add("t-0", 7, (short) 0, 10, 0);
-        refused.add("t-0", 7, (short) 0, 10, 5_000);
-        refused.add("t-0", 7, (short) 0, 11, 9_000);
+        refused.add("t-0", 7, (short) 0, 10, Errors.NOT_ENOUGH_REPLICAS, 0);
+        refused.add("t-0", 7, (short) 0, 10, Errors.NOT_ENOUGH_REPLICAS, 5_000);
+        refused.add("t-0", 7, (short) 0, 11, Errors.NOT_ENOUGH_REPLICAS, 9_000);
 
-        assertThat(precede("t-0", 7, 0, 20, 14_999)).isTrue();
-        assertThat(precede("t-0", 7, 0, 20, 15_000)).isFalse();
+        assertThat(precede("t-0", 7, 0, 20, 4_999 + RefusedBatches.REMEMBERED_MS))
+                .isTrue();
+        assertThat(precede("t-0", 7, 0, 20, 5_000 + RefusedBatches.REMEMBERED_MS))
+                .isFalse();
+    }
+
+    @Test
+    void forgetsARejectionWhenItsBatchIsAccepted() {
+        refused.add("t-0", 7, (short) 0, 10, Errors.NOT_ENOUGH_REPLICAS, 0);
+
+        refused.remove("t-0", 7, (short) 0, 9);
+        assertThat(precede("t-0", 7, 0, 20, 1)).isTrue();
+        refused.remove("t-0", 7, (short) 0, 10);
+        assertThat(precede("t-0", 7, 0, 20, 1)).isFalse();
     }
 
     @Test
     void keepsNoMoreThanItMay() {
-        for (int id = 0; id <= RefusedBatches.MOST; id++) {
-            refused.add("t-0", id, (short) 0, 0, 0);
+        for (int id = 0; id <= RefusedBatches.MAX_ENTRIES; id++) {
+            refused.add("t-0", id, (short) 0, 0, Errors.NOT_ENOUGH_REPLICAS, 0);
         }
 
         assertThat(precede("t-0", 0, 0, 1, 1)).isFalse();
         assertThat(precede("t-0", 1, 0, 1, 1)).isTrue();
-        assertThat(precede("t-0", RefusedBatches.MOST, 0, 1, 1)).isTrue();
+        assertThat(precede("t-0", RefusedBatches.MAX_ENTRIES, 0, 1, 1)).isTrue();
     }
 
     private boolean precede(String partition, long producerId, int epoch, int sequence, long nowMs) {
-        return refused.precede(partition, producerId, (short) epoch, sequence, nowMs);
+        return refused.earlierError(partition, producerId, (short) epoch, sequence, nowMs)
+                == Errors.NOT_ENOUGH_REPLICAS;
     }
 }

@@ -72,6 +72,9 @@ final class ChaosRun {
     /** Whether the topic has late syncs. */
     static final boolean LATE = Boolean.getBoolean("tailrace.chaos.late");
 
+    /** A Python interpreter with the package confluent-kafka adds a librdkafka producer to the load. */
+    private static final String LIBRDKAFKA = System.getProperty("tailrace.chaos.librdkafka", "");
+
     private final Path dir;
     private final Site site;
     private final List<Fault> faults;
@@ -196,6 +199,9 @@ final class ChaosRun {
         }
         for (int i = 0; i < TRANSACTIONAL.size(); i++) {
             loops.add(new TransactionLoop(bootstrap, partitions, TRANSACTIONAL.get(i), history, seed + 50 + i));
+        }
+        if (!LIBRDKAFKA.isEmpty()) {
+            loops.add(new LibrdkafkaLoop(LIBRDKAFKA, bootstrap, partitions, history, seed + 60));
         }
         loops.add(new ConsumerLoop(bootstrap, partitions, ALONE, Mode.ASSIGN, "classic", history, seed + 40));
         try {

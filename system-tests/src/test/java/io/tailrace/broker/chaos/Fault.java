@@ -18,10 +18,14 @@ enum Fault {
     KILL_ALL(Needs.NOTHING),
     /** Bytes of a closed segment of a killed node change before it starts again. */
     CORRUPT(Needs.NOTHING),
+    /** Twelve producers write to another topic as fast as they can. */
+    FLOOD(Needs.NOTHING),
     /** One node is cut off both ways: from the other nodes, or from the clients too, or from one other node only. */
     PARTITION(Needs.WIRES),
     /** Packets are lost in one direction. */
     ONE_WAY(Needs.WIRES),
+    /** The link to one node carries 500 KB a second. */
+    SLOW_LINK(Needs.WIRES),
     /** A disk that does nothing most of the time, or for seconds. */
     SLOW_DISK(Needs.DISKS),
     /** A disk without room. */

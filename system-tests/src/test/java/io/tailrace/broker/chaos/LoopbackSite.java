@@ -27,6 +27,11 @@ final class LoopbackSite implements Site {
     }
 
     @Override
+    public void throttle(int node, int bytesPerSecond) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void healWires() {}
 
     @Override

@@ -4,10 +4,12 @@ package io.tailrace.broker.chaos;
 import io.tailrace.broker.ClusterProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -146,6 +148,8 @@ final class Nemesis {
             case CORRUPT -> corrupt(node);
             case PARTITION -> partition(node);
             case ONE_WAY -> oneWay(node);
+            case FLOOD -> flood();
+            case SLOW_LINK -> slowLink(node);
             case SLOW_DISK -> slowDisk(node);
             case FULL_DISK -> fullDisk(node);
             case POWER_CUT -> powerCut(List.of(node));
@@ -263,6 +267,30 @@ final class Nemesis {
             }
         }
         rest(2_000, 20_000);
+        history.note("heal the network");
+    }
+
+    /** Writes at most 400 MB, which fit the disks of {@link RootSite}. */
+    private void flood() throws Exception {
+        String topic = "flood-" + history.nowMs();
+        try {
+            view.admin().createTopics(List.of(Flood.topic(topic))).all().get();
+        } catch (ExecutionException e) {
+            history.note("no flood, because the last fault left too few nodes: " + e.getCause());
+            return;
+        }
+        history.note("flood " + topic);
+        Flood flood = new Flood();
+        flood.run(cluster.bootstrap(), topic, 12, 4_000, Duration.ofSeconds(20));
+        history.note("the flood wrote " + flood.acknowledged() + " records; "
+                + flood.errors().size() + " failed");
+        view.admin().deleteTopics(List.of(topic)).all().get();
+    }
+
+    private void slowLink(int node) {
+        history.note("the link is slow: node " + node);
+        site.throttle(node, 500_000);
+        rest(10_000, 25_000);
         history.note("heal the network");
     }
 

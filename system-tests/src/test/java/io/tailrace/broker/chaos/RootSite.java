@@ -40,6 +40,7 @@ final class RootSite implements Site {
     private final String name;
     private final String net;
     private final List<Place> places = new ArrayList<>();
+    private final Set<Integer> throttled = new HashSet<>();
     private final Set<Integer> frozen = new HashSet<>();
     private final Set<List<Integer>> cuts = new HashSet<>();
 
@@ -94,7 +95,7 @@ final class RootSite implements Site {
     }
 
     private void wire(int node) {
-        String outside = name + "v" + node;
+        String outside = port(node);
         String space = namespace(node);
         Shell.run("ip", "netns", "add", space);
         Shell.run("ip", "link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", space);
@@ -147,7 +148,21 @@ final class RootSite implements Site {
     }
 
     @Override
+    public void throttle(int node, int bytesPerSecond) {
+        String limit = "tbf rate " + bytesPerSecond + "bps burst 64kb latency 200ms";
+        Shell.run(("tc qdisc add dev " + port(node) + " root " + limit).split(" "));
+        throttled.add(node);
+    }
+
+    /** Returns the node's port of the bridge. */
+    private String port(int node) {
+        return name + "v" + node;
+    }
+
+    @Override
     public void healWires() {
+        throttled.forEach(node -> Shell.run("tc", "qdisc", "del", "dev", port(node), "root"));
+        throttled.clear();
         for (List<Integer> cut : cuts) {
             List<String> command = ip(cut.get(0));
             command.addAll(List.of("neigh", "del", address(cut.get(1)), "dev", device(cut.get(0))));

@@ -15,7 +15,10 @@ interface Site extends AutoCloseable {
     /** Packets from one to the other are lost from now on, silently; the other direction is another matter. */
     void cut(int from, int to);
 
-    /** Nothing is cut any more. */
+    /** Limits the bytes a second that reach a node. */
+    void throttle(int node, int bytesPerSecond);
+
+    /** Restores all links that were cut or throttled. */
     void healWires();
 
     /** Leaves no room on a node's disk. */

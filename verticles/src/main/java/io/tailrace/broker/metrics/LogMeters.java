@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.metrics;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.broker.log.LogMetrics;
+import io.tailrace.broker.log.OverloadMonitor;
+import io.tailrace.broker.log.OverloadMonitor.Cause;
+import io.tailrace.broker.log.OverloadMonitor.Overload;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The metrics of the log shards, summed for the node. A series for each shard would only show how keys are spread, which
@@ -13,9 +21,14 @@ import java.time.Duration;
  */
 public final class LogMeters implements LogMetrics {
 
+    private static final long RECENT_NANOS = 1_000_000_000;
+
+    private final OverloadMonitor monitor = new OverloadMonitor(LogMeters::cpuLoad, monotonicMs());
+    private final Counter delayed;
     private final Timer syncs;
     private final Counter appends;
     private final Counter bytes;
+    private volatile long syncedNanos = System.nanoTime() - RECENT_NANOS;
 
     public LogMeters(MeterRegistry registry) {
         syncs = Timer.builder("tailrace.log.sync")
@@ -35,11 +48,53 @@ public final class LogMeters implements LogMetrics {
         bytes = Counter.builder("tailrace.log.append.bytes")
                 .description("Bytes of record batches appended")
                 .register(registry);
+        delayed = Counter.builder("tailrace.log.delayed.seconds")
+                .description("Time in which producers waited for back-pressure, summed over the shards")
+                .register(registry);
+        for (Cause cause : Cause.values()) {
+            Gauge.builder(
+                            "tailrace.overload",
+                            () -> overload().filter(it -> it.cause() == cause).isPresent() ? 1 : 0)
+                    .description("1 while the node is at its limit for this cause")
+                    .tag("cause", cause.label())
+                    .register(registry);
+        }
+    }
+
+    /** Returns why the node slows producers down, if it does. */
+    public Optional<Overload> overload() {
+        return monitor.overload();
+    }
+
+    private static double cpuLoad() {
+        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getCpuLoad();
+    }
+
+    private static long monotonicMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    @Override
+    public void delayed(int replicaId, long millis) {
+        delayed.increment(millis / 1000.0);
+        monitor.delayed(replicaId, millis);
+    }
+
+    @Override
+    public void tick() {
+        monitor.tick(monotonicMs());
+    }
+
+    @Override
+    public boolean hasRecentSyncs() {
+        return System.nanoTime() - syncedNanos < RECENT_NANOS;
     }
 
     @Override
     public void synced(long nanos) {
         syncs.record(Duration.ofNanos(nanos));
+        monitor.synced(nanos);
+        syncedNanos = System.nanoTime();
     }
 
     @Override

@@ -33,13 +33,22 @@ import org.jspecify.annotations.Nullable;
  * requests may be in flight. Their handlers are called in the order of arrival, so their messages reach a shard in that order
  * too.
  *
- * <p><b>Limits.</b> The number of requests in flight is limited, and so is the size of responses that the client has not read.
+ * <p><b>Limits.</b> The number and the bytes of requests in flight are limited, and so is the size of responses that the client has not read.
  * The node's budgets limit request bytes and their heap objects. At each limit reading stops and the client's TCP window closes;
  * nothing is dropped.
  *
  * <p>Everything happens on the event loop of the connection.
  */
 final class ClientConnection extends ChannelInboundHandlerAdapter {
+
+    /** A connection may always have this many bytes in running requests, so that small requests stay pipelined. */
+    private static final int MIN_RUNNING_BYTES = 256 << 10;
+
+    /** A connection may use this part of the free request budget. The more connections are busy, the less each one gets. */
+    private static final int FREE_BUDGET_DIVISOR = 8;
+
+    /** Once the oldest request has run this long, further large requests would only wait behind it. */
+    private static final long MAX_PIPELINE_NANOS = 1_000_000_000;
 
     private final ContextInternal context;
     private final ConnectionServices services;
@@ -57,6 +66,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private @Nullable ByteBuf waiting;
 
     private final GracefulClose gracefulClose = new GracefulClose();
+    /** The frame bytes of the requests whose handlers have not finished. */
+    private long runningBytes;
+
     private boolean draining;
     private boolean closing;
     private boolean closed;
@@ -264,9 +276,20 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         int atOnce = here.state().authenticated() ? services.config().requests().inFlightCount() : 1;
         return !closing
                 && inFlight.size() < atOnce
+                && isBelowByteShare()
                 && !gate.holds(Reason.THROTTLED)
                 && !gate.holds(Reason.HEAP)
                 && here.outlet().hasRoom();
+    }
+
+    /** Keeps producers that wait for replicas from taking the request budget of all other clients. */
+    private boolean isBelowByteShare() {
+        if (runningBytes < MIN_RUNNING_BYTES) {
+            return true;
+        }
+        RequestBudget budget = services.ports().memory().frames();
+        return runningBytes < (budget.capacityBytes() - budget.usedBytes()) / FREE_BUDGET_DIVISOR
+                && System.nanoTime() - inFlight.first().startedNanos() < MAX_PIPELINE_NANOS;
     }
 
     private @Nullable ByteBuf nextFrame(OpenConnection here) {
@@ -308,6 +331,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
                 .metrics()
                 .requestReceived(request.head().api(), request.head().version(), frameBytes);
         inFlight.add(request);
+        runningBytes += request.frameBytes();
         AbstractRequest parsed = request.request();
         if (parsed == null) {
             finished(here, request, dispatcher.refusal());
@@ -351,6 +375,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             close(here.channel());
         }
         request.answer(encode(here, request, response));
+        runningBytes -= request.frameBytes();
         services.ports().memory().frames().release(request.frameBytes());
         heap.settle(request.heapBytes());
         if (closed) {

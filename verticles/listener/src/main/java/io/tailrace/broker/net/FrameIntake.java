@@ -8,6 +8,12 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the frames of one connection and charges their bytes to the node's {@link RequestBudget}. One event loop uses it. */
 final class FrameIntake {
 
+    /** Heartbeats, commits and metadata requests are smaller than this. */
+    private static final int SMALL_FRAME_BYTES = 128 << 10;
+
+    /** Larger frames leave this part of the budget free, so that small ones never queue behind a bulk load. */
+    private static final int SPARE_DIVISOR = 8;
+
     private final FrameAssembler frames;
     private final RequestBudget budget;
     private long reservedBytes;
@@ -97,11 +103,12 @@ final class FrameIntake {
     }
 
     private boolean reserve(int bytes) {
-        if (budget.tryGrow(this, bytes)) {
+        long spareBytes = reservedBytes + bytes > SMALL_FRAME_BYTES ? budget.capacityBytes() / SPARE_DIVISOR : 0;
+        if (budget.tryGrow(this, bytes, spareBytes)) {
             reservedBytes += bytes;
             return true;
         }
-        refusedBytes = bytes;
+        refusedBytes = bytes + spareBytes;
         return false;
     }
 }

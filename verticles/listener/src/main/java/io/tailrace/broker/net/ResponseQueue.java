@@ -47,6 +47,11 @@ final class ResponseQueue<R> {
         inFlight.forEach(look);
     }
 
+    /** Returns the oldest request; there must be one. */
+    R first() {
+        return inFlight.element();
+    }
+
     int size() {
         return inFlight.size();
     }

@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** The real disk, until it fails or is full: then no write and no sync succeeds below one directory. */
 final class FailingDisk implements Disk {
@@ -19,6 +20,16 @@ final class FailingDisk implements Disk {
     private volatile Path full = failed;
     private volatile Path unsynced = failed;
     private volatile Path crowded = failed;
+
+    /** A read or load of a segment or an offset index. */
+    record Access(Path file, long position, long bytes) {}
+
+    private volatile Consumer<Access> reads = access -> {};
+
+    /** Calls the listener before each access, on the thread that makes it. */
+    void onRead(Consumer<Access> listener) {
+        reads = listener;
+    }
 
     void failBelow(Path directory) {
         failed = directory;
@@ -68,7 +79,16 @@ final class FailingDisk implements Disk {
 
             @Override
             public int read(ByteBuffer target, long position) {
+                if (file.toString().endsWith(".log") || file.toString().endsWith(".index")) {
+                    reads.accept(new Access(file, position, target.remaining()));
+                }
                 return opened.read(target, position);
+            }
+
+            @Override
+            public void load(long position, long bytes) {
+                reads.accept(new Access(file, position, bytes));
+                opened.load(position, bytes);
             }
 
             @Override

@@ -19,6 +19,10 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetServer;
+import io.vertx.core.net.NetSocket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -105,10 +109,14 @@ class LinkReplicaTransportTest {
     }
 
     private Node follower(String secret) throws Exception {
+        return follower(secret, address);
+    }
+
+    private Node follower(String secret, PeerAddress leader) throws Exception {
         PeerAddress own = freeAddress();
         PeerVerticle port = new PeerVerticle(own, new PeerSecret(secret), NodeTls.of(secret, NodeTls.Mode.AUTO));
         done(vertx.deployVerticle(port));
-        return new Node(port, Optional.of(address));
+        return new Node(port, Optional.of(leader));
     }
 
     @BeforeEach
@@ -132,7 +140,11 @@ class LinkReplicaTransportTest {
 
     /** A follower with an open connection. It retries as real followers do: the first dial of a busy JVM can time out. */
     private Node connectedFollower() throws Exception {
-        Node follower = follower(SECRET);
+        return connectedFollower(address);
+    }
+
+    private Node connectedFollower(PeerAddress leader) throws Exception {
+        Node follower = follower(SECRET, leader);
         Awaitility.await()
                 .atMost(Duration.ofMillis(PATIENCE_MS))
                 .pollDelay(Duration.ZERO)
@@ -200,6 +212,49 @@ class LinkReplicaTransportTest {
             got.release().run();
         }
         allIsGivenBack();
+    }
+
+    @Test
+    void aResponseMayTakeLongerThanTheTimeoutWhileBytesArrive() throws Exception {
+        Node follower = connectedFollower(slowRoute(10_000, 20));
+
+        Future<Answer> answer = follower.fetch(2_000);
+        nextAsked().answer().complete(records(1_500_000)); // at least three seconds
+        done(answer).release().run();
+
+        Future<Answer> next = follower.fetch(PATIENCE_MS);
+        Asked question = nextAsked();
+        question.answer().complete(records());
+        done(next).release().run();
+        assertThat(question.fetch().maxBytes())
+                .as("the bytes of about a second")
+                .isLessThan(600_000);
+    }
+
+    /** Returns the address of a proxy that passes on the leader's bytes in pieces, with a pause after each. */
+    private PeerAddress slowRoute(int pieceBytes, long pauseMs) throws Exception {
+        NetClient client = vertx.createNetClient();
+        NetServer proxy = done(vertx.createNetServer()
+                .connectHandler(near -> {
+                    near.pause();
+                    client.connect(address.port(), address.host()).onSuccess(far -> {
+                        near.pipeTo(far);
+                        far.handler(bytes -> trickle(bytes, pieceBytes, pauseMs, far.pause(), near));
+                    });
+                })
+                .listen(0, "127.0.0.1"));
+        return new PeerAddress("127.0.0.1", proxy.actualPort());
+    }
+
+    private void trickle(Buffer bytes, int pieceBytes, long pauseMs, NetSocket from, NetSocket to) {
+        if (bytes.length() == 0) {
+            from.resume();
+            return;
+        }
+        int length = Math.min(pieceBytes, bytes.length());
+        to.write(bytes.getBuffer(0, length));
+        vertx.setTimer(
+                pauseMs, fired -> trickle(bytes.getBuffer(length, bytes.length()), pieceBytes, pauseMs, from, to));
     }
 
     @Test

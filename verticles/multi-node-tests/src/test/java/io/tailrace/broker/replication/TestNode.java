@@ -188,6 +188,20 @@ final class TestNode implements AutoCloseable {
         return ask(partition, append).results().get(0);
     }
 
+    /** Appends one record with acks=1, and returns at once. */
+    Future<Append.Reply> send(PartitionKey partition, int bytes) {
+        ByteBuffer records = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[bytes]))
+                .buffer();
+        Append append = new Append(
+                Append.Origin.CLIENT, (short) 1, Long.MAX_VALUE, List.of(new Append.Part(partition, -1, records)), 1);
+        return bus.ask(bus.shardOf(partition), append);
+    }
+
+    /** Reads as a consumer, and returns at once. */
+    Future<Read.Reply> fetch(PartitionKey partition, long offset) {
+        return bus.ask(bus.shardOf(partition), read(partition, offset, false, 0));
+    }
+
     /** Deletes what is below the offset. */
     Future<DeleteRecords.Reply> delete(PartitionKey partition, long beforeOffset, long timeoutMs) {
         long deadlineMs = System.currentTimeMillis() + timeoutMs;

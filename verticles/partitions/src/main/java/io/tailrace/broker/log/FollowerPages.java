@@ -43,6 +43,7 @@ final class FollowerPages {
         if (copiedBytes == 0 || isReadAgain) {
             return;
         }
+        partition.tail().clear();
         long endOffset = log.logEndOffset();
         if (log.read(endOffset - 1, 0, endOffset, true) instanceof LogRead.Records lastBatch) {
             try {

@@ -27,6 +27,7 @@ final class HostedPartition {
     private final FollowerReplica follower;
     private final WaitList readers = new WaitList();
 
+    private final RecentWrites.Tail tail = new RecentWrites.Tail();
     private final long firstNewProducerId;
 
     /** The image this partition was last brought in line with; compared by identity. */
@@ -147,6 +148,10 @@ final class HostedPartition {
 
     FollowerReplica follower() {
         return follower;
+    }
+
+    RecentWrites.Tail tail() {
+        return tail;
     }
 
     WaitList readers() {

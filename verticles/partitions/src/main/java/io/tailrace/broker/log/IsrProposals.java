@@ -8,7 +8,10 @@ import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
 import io.vertx.core.Context;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +27,11 @@ final class IsrProposals {
     /** Less than the machines wait before they look again. */
     private static final long TIMEOUT_MS = 5_000;
 
-    private record Proposal(HostedPartition partition, LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted) {}
+    /** @param removals the reason for each follower that the proposal removes, by node id */
+    private record Proposal(
+            HostedPartition partition,
+            LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted,
+            Map<Integer, String> removals) {}
 
     private final Context shard;
     private final ControllerClient controller;
@@ -37,8 +44,16 @@ final class IsrProposals {
         this.nodeId = nodeId;
     }
 
-    void add(HostedPartition partition, LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted) {
-        proposals.add(new Proposal(partition, wanted));
+    void add(HostedPartition partition, LeaderEffect.AlterIsr<LeaderHost.Ticket> wanted, long nowMs) {
+        Map<Integer, String> removals = new HashMap<>(0);
+        for (int node : partition.image().isr()) {
+            if (wanted.inSyncReplicas().stream().noneMatch(it -> it.nodeId() == node)) {
+                removals.put(
+                        node,
+                        partition.leader().describeLag(node, partition.log().logEndOffset(), nowMs));
+            }
+        }
+        proposals.add(new Proposal(partition, wanted, removals));
     }
 
     /**
@@ -62,14 +77,33 @@ final class IsrProposals {
                     if (done.failed()) {
                         LOG.error("the in-sync replicas could not be altered", done.cause());
                     }
+                    List<Proposal> accepted = new ArrayList<>();
                     for (int i = 0; i < mine.size(); i++) {
-                        answer(
-                                leaders,
-                                mine.get(i),
-                                done.succeeded() ? error(done.result(), i) : Errors.UNKNOWN_SERVER_ERROR);
+                        Errors error = done.succeeded() ? error(done.result(), i) : Errors.UNKNOWN_SERVER_ERROR;
+                        answer(leaders, mine.get(i), error);
+                        if (error == Errors.NONE) {
+                            accepted.add(mine.get(i));
+                        }
                     }
+                    warnOfRemovals(accepted);
                     afterAnswer.run();
                 }));
+    }
+
+    /** Logs one line for each follower, which may have left thousands of partitions at once. */
+    private static void warnOfRemovals(List<Proposal> accepted) {
+        Map<Integer, List<Proposal>> byFollower = new TreeMap<>();
+        for (Proposal proposal : accepted) {
+            proposal.removals.keySet().forEach(node -> byFollower
+                    .computeIfAbsent(node, first -> new ArrayList<>())
+                    .add(proposal));
+        }
+        byFollower.forEach((node, left) -> LOG.warn(
+                "node {} left the in-sync replicas of {}{}: {}",
+                node,
+                left.getFirst().partition.log().topicPartition(),
+                left.size() == 1 ? "" : " and " + (left.size() - 1) + " more partitions",
+                left.getFirst().removals.get(node)));
     }
 
     private static void answer(LeaderHost leaders, Proposal proposal, Errors error) {
@@ -82,7 +116,7 @@ final class IsrProposals {
                         .toList(),
                 wanted.late().isEmpty() ? "" : ", of which " + wanted.late() + " sync late,",
                 wanted.leaderEpoch(),
-                error);
+                error == Errors.NONE ? "accepted" : error);
         leaders.step(
                 proposal.partition,
                 new LeaderEvent.AlterIsrAnswered<>(wanted.leaderEpoch(), wanted.partitionEpoch(), error),

@@ -6,6 +6,7 @@ import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.replication.LeaderEffect;
 import io.tailrace.cluster.replication.LeaderEvent;
+import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
 import io.tailrace.log.disk.StorageException;
@@ -33,8 +34,9 @@ final class LeaderHost {
     private final TouchedPartitions touched;
     private final ParkedReads reads;
     private final IsrProposals proposals;
+    private final ReplicaWindows windows;
     private final LogMetrics meters;
-    private final NewProducers newProducers = new NewProducers();
+    private final ProducerOrder order = new ProducerOrder();
     private final ArrayDeque<Step> next = new ArrayDeque<>();
     private final List<PendingAppend> unacknowledged = new ArrayList<>();
     private boolean stepping;
@@ -45,7 +47,9 @@ final class LeaderHost {
             TouchedPartitions touched,
             ParkedReads reads,
             IsrProposals proposals,
+            ReplicaWindows windows,
             LogMetrics meters) {
+        this.windows = windows;
         this.replies = replies;
         this.deadlines = deadlines;
         this.touched = touched;
@@ -54,15 +58,16 @@ final class LeaderHost {
         this.meters = meters;
     }
 
-    void onAppend(Call<?> call, Append request, HostedPartitions partitions, long nowMs) {
+    void onAppend(Call<?> call, Append request, long deadlineMs, HostedPartitions partitions, long nowMs) {
         PendingAppend pending = new PendingAppend(call, request);
         List<Append.Part> parts = request.parts();
         for (int i = 0; i < parts.size(); i++) {
             Append.Part part = parts.get(i);
             HostedPartition partition = partitions.findOrCreate(part.partition(), nowMs);
             if (partition == null) {
-                pending.refuse(i, Append.Result.refused(partitions.failure(part.partition())));
-                newProducers.refused(part, nowMs);
+                Errors error = partitions.failure(part.partition());
+                pending.refuse(i, Append.Result.refused(error));
+                order.refused(part, error, nowMs);
             } else {
                 Ticket ticket = new Ticket(pending, i, partition);
                 pending.tickets[i] = ticket;
@@ -75,7 +80,7 @@ final class LeaderHost {
             pending.reply();
         } else {
             pending.waiting = true;
-            deadlines.add(pending, request.deadlineMs());
+            deadlines.add(pending, deadlineMs);
         }
     }
 
@@ -111,7 +116,9 @@ final class LeaderHost {
 
     private void perform(HostedPartition partition, LeaderEvent<Ticket> event, long nowMs) {
         long before = partition.leader().highWatermark();
-        for (LeaderEffect<Ticket> effect : partition.leader().step(event, nowMs)) {
+        List<LeaderEffect<Ticket>> effects = partition.leader().step(event, nowMs);
+        windows.onEvent(partition.leader(), event, nowMs);
+        for (LeaderEffect<Ticket> effect : effects) {
             switch (effect) {
                 case LeaderEffect.Append<Ticket> append -> append(append.ticket(), nowMs);
                 case LeaderEffect.Acknowledge<Ticket> acknowledge ->
@@ -120,7 +127,7 @@ final class LeaderHost {
                     refuse(refuse.ticket(), Append.Result.refused(refuse.error()), nowMs);
                 case LeaderEffect.AdvanceHighWatermark<Ticket> advance ->
                     reads.onVisible(partition, partition.becameVisible(before, advance.highWatermark()));
-                case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter);
+                case LeaderEffect.AlterIsr<Ticket> alter -> proposals.add(partition, alter, nowMs);
                 case LeaderEffect.Answer<Ticket> answer -> reads.onNews(partition, answer);
             }
         }
@@ -141,8 +148,7 @@ final class LeaderHost {
         AppendOrigin origin = origin(request);
         AppendResult result;
         try {
-            Append.Result overtaking =
-                    origin == AppendOrigin.CLIENT ? newProducers.check(partition, part, nowMs) : null;
+            Append.Result overtaking = origin == AppendOrigin.CLIENT ? order.check(partition, part, nowMs) : null;
             if (overtaking != null) {
                 refuse(ticket, overtaking, nowMs);
                 return;
@@ -164,7 +170,9 @@ final class LeaderHost {
             case AppendResult.Appended appended -> {
                 touched.add(partition, bytes);
                 meters.appended(bytes);
+                windows.appended(partition.leader(), appended.baseOffset(), appended.endOffset(), bytes, nowMs);
                 if (origin == AppendOrigin.CLIENT) {
+                    order.accepted(part);
                     partition.wrote(appended.endOffset() - appended.baseOffset(), bytes);
                 }
                 ticket.staged(appended.baseOffset(), appended.logAppendTimeMs(), appended.logStartOffset());
@@ -172,18 +180,22 @@ final class LeaderHost {
             }
             case AppendResult.Duplicate old -> {
                 touched.add(partition, 0); // the original batch may not be synced yet
+                order.accepted(part);
                 ticket.staged(old.baseOffset(), old.logAppendTimeMs(), old.logStartOffset());
                 step(partition, new LeaderEvent.Staged<>(ticket, request.acks(), old.endOffset()), nowMs);
             }
             case AppendResult.Rejected rejected ->
-                refuse(ticket, rejected(rejected, partition.log().logStartOffset()), nowMs);
+                refuse(
+                        ticket,
+                        order.explain(part, rejected(rejected, partition.log().logStartOffset()), nowMs),
+                        nowMs);
         }
     }
 
     private void refuse(Ticket ticket, Append.Result result, long nowMs) {
         Append request = ticket.append.request;
         if (request.origin() == Append.Origin.CLIENT) {
-            newProducers.refused(request.parts().get(ticket.part), nowMs);
+            order.refused(request.parts().get(ticket.part), result.error(), nowMs);
         }
         ticket.append.refuse(ticket.part, result);
     }

@@ -26,7 +26,7 @@ final class ParkedReads {
 
     private final Replies replies;
     private final DeadlineWheel deadlines;
-    private final PartitionReader reader;
+    private final ColdReads reader;
     private final boolean followersServe;
 
     /** A position that a follower sent in its session, to be answered now. */
@@ -42,7 +42,7 @@ final class ParkedReads {
     private final Set<ParkedRead> due = new LinkedHashSet<>();
 
     /** @param followersServe whether followers have to hear of the high watermark at once, since consumers read from them */
-    ParkedReads(Replies replies, DeadlineWheel deadlines, PartitionReader reader, boolean followersServe) {
+    ParkedReads(Replies replies, DeadlineWheel deadlines, ColdReads reader, boolean followersServe) {
         this.replies = replies;
         this.deadlines = deadlines;
         this.reader = reader;
@@ -87,6 +87,11 @@ final class ParkedReads {
         }
     }
 
+    /** Answers a read that does not wait for more records. */
+    void answerNow(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+        reader.answer(call, request, hosted, verdicts);
+    }
+
     void park(ParkedRead parked) {
         parked.park();
         if (parked.session() != null) {
@@ -103,7 +108,7 @@ final class ParkedReads {
         deadlines.cancel(parked);
         FollowerSession<Kept> session = parked.session();
         if (session == null) {
-            replies.reply(parked.call(), reader.read(parked.request(), parked.partitions()));
+            reader.answer(parked.call(), parked.request(), parked.partitions());
             return;
         }
         bySession.remove(session);
@@ -115,7 +120,7 @@ final class ParkedReads {
             parts.add(kept.part());
         }
         @Nullable HostedPartition[] all = partitions.toArray(new HostedPartition[0]);
-        replies.reply(parked.call(), reader.read(parked.request().of(parts), all));
+        reader.answer(parked.call(), parked.request().of(parts), all);
     }
 
     void onRelease(Call<?> call, ReleaseRead release) {

@@ -22,6 +22,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReleaseRead;
 import io.tailrace.cluster.bus.TakeInCleaned;
 import io.tailrace.cluster.config.TopicConfigs;
+import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.ShardLog;
 import io.vertx.core.Context;
@@ -55,11 +56,14 @@ public final class PartitionLogVerticle extends VerticleBase {
     private final ShardPorts ports;
     private final ArrayDeque<Call<LogRequest<?>>> queue = new ArrayDeque<>();
     private final Replies replies = new Replies();
+    private final RecentWrites recent = new RecentWrites();
     private @Nullable MessageConsumer<Call<LogRequest<?>>> consumer;
     private DeadlineWheel deadlines;
     private Reads reads;
     private ParkedReads parked;
+    private ColdReads coldReads;
     private LeaderHost leaders;
+    private BackPressure backPressure;
     private HostedPartitions partitions;
     private Followers followers;
     private IsrProposals proposals;
@@ -117,16 +121,30 @@ public final class PartitionLogVerticle extends VerticleBase {
             ports.onLogLost().run();
         });
         deadlines = new DeadlineWheel(nowMs);
-        PartitionReader reader = new PartitionReader(shardLog, ports.inTouch(), rules.followersServe());
-        TouchedPartitions touched = new TouchedPartitions();
-        parked = new ParkedReads(replies, deadlines, reader, rules.followersServe());
+        ReplicaWindows windows = new ReplicaWindows(rules.nodeId(), rules.replicaLagMaxMs());
+        PartitionReader reader = new PartitionReader(shardLog, ports.inTouch(), rules.followersServe(), windows);
+        TouchedPartitions touched = new TouchedPartitions(recent);
+        PageLoader loader = new PageLoader(shard, ports.meters()::hasRecentSyncs);
+        coldReads = new ColdReads(context, replies, reader, recent, loader, new ColdReads.Shard() {
+            @Override
+            public @Nullable HostedPartition find(Read.Part part) {
+                return partitions.find(part.partition(), System.currentTimeMillis());
+            }
+
+            @Override
+            public void endTurn() {
+                PartitionLogVerticle.this.endTurn(System.currentTimeMillis());
+            }
+        });
+        parked = new ParkedReads(replies, deadlines, coldReads, rules.followersServe());
         proposals = new IsrProposals(context, ports.controller(), rules.nodeId());
-        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, ports.meters());
-        reads = new Reads(replies, leaders, parked, reader, rules.followersServe());
+        leaders = new LeaderHost(replies, deadlines, touched, parked, proposals, windows, ports.meters());
+        reads = new Reads(replies, leaders, parked, reader, windows, rules.followersServe());
         failures = new FailureReports(context, ports.controller(), rules.nodeId());
         FollowerPages pages = new FollowerPages(LinuxCalls::releasePages, rules.followersServe());
         followers = new Followers(replies, touched, parked, pages);
         partitions = new HostedPartitions(shard, rules, ports, shardLog, leaders, followers, parked);
+        backPressure = new BackPressure(windows, leaders, partitions, ports.meters());
         cleanables = new Cleanables(partitions);
         lookups = new Lookups(partitions, ports.directories());
         offsets = new OffsetLookups(replies, deadlines, partitions, lookups);
@@ -141,9 +159,12 @@ public final class PartitionLogVerticle extends VerticleBase {
                 partitions);
         housekeeping = new Housekeeping(vertx, partitions, ports.onLogLost(), rules.retentionCheckMs(), nowMs);
         moves = new DirectoryMoves(vertx, partitions, ports, this::idleTurn);
+        recent.tick(nowMs);
         tickId = Metronome.setPeriodic(vertx, Housekeeping.CLEAN_UP_MS, () -> {
             housekeeping.tick(context, System.currentTimeMillis());
             partitions.tick(System.currentTimeMillis());
+            recent.tick(System.currentTimeMillis());
+            ports.meters().tick();
             idleTurn();
             moves.step();
             failures.look(partitions);
@@ -235,7 +256,7 @@ public final class PartitionLogVerticle extends VerticleBase {
 
     private void take(Call<LogRequest<?>> call, long nowMs) {
         switch (call.request()) {
-            case Append append -> leaders.onAppend(call, append, partitions, nowMs);
+            case Append append -> backPressure.onAppend(call, append, nowMs);
             case BeginVerification begin -> replies.reply(call, lookups.beginVerification(begin, nowMs));
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
@@ -259,7 +280,9 @@ public final class PartitionLogVerticle extends VerticleBase {
 
     /** Ends each task that ran on this thread. The order of the steps matters. */
     private void endTurn(long nowMs) {
-        // 1. Write the staged batches and start their sync. Step 2 needs them in the files.
+        // 1. Stage the waiting appends that have room, write all batches and start their sync. Step 2 needs them in the
+        // files.
+        backPressure.drain(nowMs);
         commit.endTurn(queue.isEmpty(), nowMs, this::afterSync);
 
         // 2. Decide all replies that the write or the last sync has made possible.
@@ -331,6 +354,8 @@ public final class PartitionLogVerticle extends VerticleBase {
         Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
         return silent.compose(unregistered -> {
                     turn();
+                    backPressure.flush(System.currentTimeMillis());
+                    endTurn(System.currentTimeMillis());
                     partitions.onImage(System.currentTimeMillis()); // deletes the logs of topics that were just deleted
                     endTurn(System.currentTimeMillis());
                     return commit.idle();
@@ -338,6 +363,10 @@ public final class PartitionLogVerticle extends VerticleBase {
                 .compose(synced -> {
                     partitions.wakeAll();
                     parked.endSessions();
+                    return coldReads.close();
+                })
+                .compose(answered -> commit.idle())
+                .compose(synced -> {
                     followers.close();
                     deletions.close();
                     offsets.close();

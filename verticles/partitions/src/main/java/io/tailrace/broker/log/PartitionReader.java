@@ -4,12 +4,14 @@ package io.tailrace.broker.log;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.LogRead;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.epoch.EpochEnd;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,12 +31,14 @@ final class PartitionReader {
     private final BooleanSupplier inTouch;
     private final boolean followersServe;
     private final ShardLog shardLog;
+    private final ReplicaWindows windows;
 
     /**
      * @param inTouch whether the controller has heard of this node just now; else another may lead what this one leads, and have more
      * @param followersServe whether consumers read from followers, so that the high watermark sent to each follower matters
      */
-    PartitionReader(ShardLog shardLog, BooleanSupplier inTouch, boolean followersServe) {
+    PartitionReader(ShardLog shardLog, BooleanSupplier inTouch, boolean followersServe, ReplicaWindows windows) {
+        this.windows = windows;
         this.shardLog = shardLog;
         this.inTouch = inTouch;
         this.followersServe = followersServe;
@@ -121,8 +125,8 @@ final class PartitionReader {
         }
     }
 
-    /** As {@link #read(Read, HostedPartition[], ReadVerdict[])}, of what waited meanwhile. */
-    Read.Reply read(Read request, @Nullable HostedPartition[] hosted) {
+    /** Checks the partitions of a read again after it has waited. */
+    ReadVerdict[] judge(Read request, @Nullable HostedPartition[] hosted) {
         ReadVerdict[] verdicts = new ReadVerdict[hosted.length];
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition partition = hosted[i];
@@ -130,18 +134,26 @@ final class PartitionReader {
                     ? ReadVerdict.Served.WITHOUT_A_LOG
                     : judge(partition, request.parts().get(i), request);
         }
-        return read(request, hosted, verdicts);
+        return verdicts;
     }
 
-    /** @param hosted null where the partition is absent */
-    Read.Reply read(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+    /** Unloads idle logs if too many are in memory. */
+    void makeRoom(int place) {
+        shardLog.makeRoom(place);
+    }
+
+    /**
+     * @param hosted null where the partition is absent
+     * @param postponed the parts that get no records in this response
+     */
+    Read.Reply read(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, BitSet postponed) {
         Read.Result[] results = new Read.Result[hosted.length];
         for (int i = 0; i < hosted.length; i++) {
             shardLog.makeRoom(i);
             HostedPartition partition = hosted[i];
             results[i] = partition == null
                     ? withoutLog(request, verdicts[i])
-                    : read(partition, request.parts().get(i), request, verdicts[i]);
+                    : read(partition, request.parts().get(i), request, verdicts[i], postponed.get(i));
         }
         return new Read.Reply(Arrays.asList(results), request.isInSession() ? request.parts() : List.of());
     }
@@ -152,7 +164,8 @@ final class PartitionReader {
                 : Read.Result.nothing(0, 0, 0, request.isolation() == Isolation.READ_COMMITTED);
     }
 
-    private Read.Result read(HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict) {
+    private Read.Result read(
+            HostedPartition partition, Read.Part part, Read request, ReadVerdict verdict, boolean isPostponed) {
         if (followersServe && request.follower() != null) {
             partition.highWatermarkSent(request.follower().nodeId());
         }
@@ -161,7 +174,10 @@ final class PartitionReader {
                 case ReadVerdict.Refused refused -> refused(partition, part, refused.error());
                 case ReadVerdict.Diverged diverged ->
                     diverged(partition.atEnd(request.isolation() == Isolation.READ_COMMITTED), diverged.from());
-                case ReadVerdict.Served served -> records(partition, part, request.isolation(), request.budget());
+                case ReadVerdict.Served served ->
+                    isPostponed
+                            ? partition.atEnd(request.isolation() == Isolation.READ_COMMITTED)
+                            : records(partition, part, request);
             };
         } catch (StorageException offline) {
             return Read.Result.refused(Errors.KAFKA_STORAGE_ERROR);
@@ -190,7 +206,9 @@ final class PartitionReader {
                 from);
     }
 
-    private Read.Result records(HostedPartition partition, Read.Part part, Isolation isolation, ByteBudget budget) {
+    private Read.Result records(HostedPartition partition, Read.Part part, Read request) {
+        Isolation isolation = request.isolation();
+        ByteBudget budget = request.budget();
         boolean committed = isolation == Isolation.READ_COMMITTED;
         long end = visibleEnd(partition, isolation);
         if (part.fetchOffset() >= end || part.isHeldBack()) {
@@ -219,6 +237,10 @@ final class PartitionReader {
                 budget.passFirst();
             }
             return partition.atEnd(committed);
+        }
+        if (request.follower() != null) {
+            windows.sent(
+                    partition.leader(), request.follower().nodeId(), records.sizeBytes(), System.currentTimeMillis());
         }
         if (isolation != Isolation.LOG_END) { // followers see that much, and are no clients
             partition.gave(records.endOffset() - part.fetchOffset(), records.sizeBytes());

@@ -7,6 +7,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.replication.FetchNumber;
 import io.tailrace.cluster.replication.FollowerSession;
 import io.tailrace.cluster.replication.LeaderEvent;
+import io.tailrace.cluster.replication.ReplicaWindows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,10 +28,18 @@ final class Reads {
     private final LeaderHost leaders;
     private final ParkedReads parked;
     private final PartitionReader reader;
+    private final ReplicaWindows windows;
     private final boolean followersServe;
 
     /** @param followersServe whether followers have to hear of the high watermark at once, since consumers read from them */
-    Reads(Replies replies, LeaderHost leaders, ParkedReads parked, PartitionReader reader, boolean followersServe) {
+    Reads(
+            Replies replies,
+            LeaderHost leaders,
+            ParkedReads parked,
+            PartitionReader reader,
+            ReplicaWindows windows,
+            boolean followersServe) {
+        this.windows = windows;
         this.replies = replies;
         this.leaders = leaders;
         this.parked = parked;
@@ -97,11 +106,14 @@ final class Reads {
         }
         Read read = session == null ? request : request.of(parts);
         @Nullable HostedPartition[] ofRead = left == count ? hosted : Arrays.copyOf(hosted, left);
+        if (request.follower() != null && !urgent && availableBytes == 0) {
+            windows.idle(request.follower().nodeId());
+        }
         if (urgent) {
             request.gate().open();
         }
         if (request.gate().add(availableBytes) || nowMs >= request.deadlineMs()) {
-            replies.reply(call, reader.read(read, ofRead, verdicts));
+            parked.answerNow(call, read, ofRead, verdicts);
         } else {
             parked.park(new ParkedRead(parked, call, read, ofRead, partitions, session));
         }

@@ -9,8 +9,17 @@ final class TouchedPartitions {
 
     private final List<HostedPartition> touched = new ArrayList<>();
 
+    private final RecentWrites recent;
+
+    TouchedPartitions(RecentWrites recent) {
+        this.recent = recent;
+    }
+
     /** Has the partition written and synced with this turn. */
     void add(HostedPartition partition, int bytes) {
+        if (bytes > 0) {
+            recent.written(partition.tail(), partition.log().logEndOffset(), bytes); // the batches are only staged
+        }
         if (partition.touch(bytes)) {
             touched.add(partition);
         }

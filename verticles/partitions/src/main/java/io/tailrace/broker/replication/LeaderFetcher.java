@@ -46,8 +46,8 @@ final class LeaderFetcher {
     /** Without a session each message names all partitions: with more of them than this for each ms of {@link #IDLE_WAIT_MS}, idle nodes exchange fewer. */
     private static final int PARTITIONS_PER_MS = 4;
 
-    /** Over the wait: what a busy leader may take to answer before its silence counts as an error. */
-    private static final long PATIENCE_MS = 2_000;
+    /** A fetch fails if the leader sends nothing for this long after its wait. */
+    private static final long SILENCE_TIMEOUT_MS = 2_000;
 
     private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
     private static final Runnable NOTHING_HELD = () -> {};
@@ -219,7 +219,7 @@ final class LeaderFetcher {
                                 it.position(),
                                 it.highWatermark()))
                         .toList());
-        ports.transport().fetch(leaderId, request, waitMs + PATIENCE_MS).onComplete(done -> {
+        ports.transport().fetch(leaderId, request, waitMs + SILENCE_TIMEOUT_MS).onComplete(done -> {
             CopySession.Outcome outcome = CopySession.Outcome.NONE;
             List<FollowerTurn.Answer> answers = new ArrayList<>();
             idle = false;

@@ -13,16 +13,33 @@ import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The way to one leader: a connection that is made when it is first needed, and one fetch on it at a time. Answers come in order, so they need no
- * number; a fetch that is given up takes the connection with it, and so an answer is never taken for that of another fetch. One event loop.
+ * The connection to one leader. It is opened at the first fetch and carries one fetch at a time. A fetch that times out
+ * closes the connection, so responses need no correlation id. One event loop uses it.
+ *
+ * <p><b>Slow is not dead.</b> The timeout measures silence, so every byte that arrives restarts it. Each timeout lengthens
+ * the next one, because a leader that needs longer would otherwise never get a response through.
+ *
+ * <p>On a slow link, responses shrink to about a second each. All partitions of the pair of nodes wait for each response.
  */
 final class LeaderLink {
 
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderLink.class);
+
     private static final long DIAL_TIMEOUT_MS = 2_000;
+    private static final long MIN_EXTRA_TIMEOUT_MS = 2_000;
+
+    /** Kafka's {@code replica.socket.timeout.ms}. */
+    private static final long MAX_EXTRA_TIMEOUT_MS = 30_000;
+
+    private static final long TARGET_TRANSFER_MS = 1_000;
+    private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
     private final Vertx vertx;
     private final LinkReplicaTransport.Nodes nodes;
@@ -32,6 +49,15 @@ final class LeaderLink {
     private @Nullable Promise<ReplicaTransport.Answer> asked;
     private boolean dialling;
     private long timerId = -1;
+
+    private long extraTimeoutMs;
+    private int maxResponseBytes = ReplicaServerVerticle.MAX_BYTES / 4;
+
+    /** When the fetch was sent, or its response last made progress. */
+    private long activeMs;
+
+    /** When the first byte of the response arrived, or -1. */
+    private long firstByteMs = -1;
 
     LeaderLink(Vertx vertx, LinkReplicaTransport.Nodes nodes, int leaderId) {
         this.vertx = vertx;
@@ -45,10 +71,45 @@ final class LeaderLink {
         }
         Promise<ReplicaTransport.Answer> answer = ((ContextInternal) vertx.getOrCreateContext()).promise();
         asked = answer;
-        timerId = vertx.setTimer(
-                timeoutMs, late -> broken(new TimeoutException("node " + leaderId + " does not answer in time")));
-        send(request);
+        activeMs = monotonicMs();
+        firstByteMs = -1;
+        watch(timeoutMs + extraTimeoutMs);
+        send(new ReplicaMessage.Fetch(
+                request.followerId(),
+                request.brokerEpoch(),
+                request.maxWaitMs(),
+                Math.min(request.maxBytes(), maxResponseBytes),
+                request.number(),
+                request.parts()));
         return answer.future();
+    }
+
+    private void watch(long timeoutMs) {
+        timerId = vertx.setTimer(Math.max(1, activeMs + timeoutMs - monotonicMs()), fired -> {
+            if (monotonicMs() - activeMs < timeoutMs) {
+                watch(timeoutMs);
+                return;
+            }
+            if (extraTimeoutMs > 0) {
+                LOG.warn("node {} has not responded to repeated fetches, last for {} ms", leaderId, timeoutMs);
+            }
+            extraTimeoutMs = Math.clamp(2 * extraTimeoutMs, MIN_EXTRA_TIMEOUT_MS, MAX_EXTRA_TIMEOUT_MS);
+            broken(new TimeoutException("node " + leaderId + " was silent for " + timeoutMs + " ms"));
+        });
+    }
+
+    private void onResponse(int bytes) {
+        extraTimeoutMs = extraTimeoutMs > MIN_EXTRA_TIMEOUT_MS ? extraTimeoutMs / 2 : 0;
+        long transferMs = Math.max(1, activeMs - firstByteMs);
+        // A small response that arrives quickly says nothing about the link.
+        if (transferMs > TARGET_TRANSFER_MS || bytes >= maxResponseBytes / 4) {
+            long maxBytes = Math.min(ReplicaServerVerticle.MAX_BYTES, 2L * maxResponseBytes);
+            maxResponseBytes = (int) Math.clamp(bytes * TARGET_TRANSFER_MS / transferMs, MIN_RESPONSE_BYTES, maxBytes);
+        }
+    }
+
+    private static long monotonicMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     /** Of no use but while a fetch waits. */
@@ -119,7 +180,16 @@ final class LeaderLink {
             } else {
                 asked = null;
                 vertx.cancelTimer(timerId);
+                onResponse(frame.readableBytes());
                 answer.complete(new ReplicaTransport.Answer(fetched, frame::release));
+            }
+        }
+
+        @Override
+        public void received() {
+            if (isCurrent()) {
+                activeMs = monotonicMs();
+                firstByteMs = firstByteMs < 0 ? activeMs : firstByteMs;
             }
         }
 

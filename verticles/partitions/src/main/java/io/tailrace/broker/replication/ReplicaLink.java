@@ -41,6 +41,9 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         /** @param frame what the message's records are slices of; the owner's to release */
         void take(ReplicaMessage message, ByteBuf frame);
 
+        /** Bytes have arrived, which may be a part of a message. */
+        default void received() {}
+
         /** The connection is gone. Once. */
         void closed();
     }
@@ -96,6 +99,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext channel, Object message) throws SSLException {
         ByteBuf bytes = (ByteBuf) message;
+        owner.received();
         if (tls == null) {
             read(channel, bytes);
             return;

@@ -10,6 +10,7 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.bus.ReadGate;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.AppendResult;
 import io.tailrace.log.LogConfig;
@@ -26,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -98,8 +100,12 @@ class HostedPartitionTest {
                     new ByteBudget(1000),
                     List.of(new Read.Part(key, 0, 1000, -1, -1)));
 
-            Read.Reply reply = new PartitionReader(shard, () -> true, false)
-                    .read(read, new HostedPartition[] {partition}, new ReadVerdict[] {ReadVerdict.Served.FROM_THE_LOG});
+            Read.Reply reply = new PartitionReader(shard, () -> true, false, new ReplicaWindows(1, 30_000))
+                    .read(
+                            read,
+                            new HostedPartition[] {partition},
+                            new ReadVerdict[] {ReadVerdict.Served.FROM_THE_LOG},
+                            new BitSet());
 
             assertThat(reply.results().getFirst().error()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
         }

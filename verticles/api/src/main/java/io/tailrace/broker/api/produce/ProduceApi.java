@@ -110,7 +110,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
                         () -> request.transactionalId() == null
                                 ? read
                                 : read.compose(done -> verify(context, request.transactionalId(), split)))
-                .compose(checked -> split.send(bus, request.acks(), deadlineMs));
+                .compose(checked -> split.send(bus, request.acks(), deadlineMs, context.connectionId()));
         return sent.compose(answered -> {
             if (silent) {
                 return split.hasFailed() ? Future.failedFuture(split.failure()) : Responses.silence();
@@ -183,7 +183,10 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
                 check(context, known, error, partition, answer, split);
                 if (known == null && partition.records() instanceof MemoryRecords records) {
                     refused.add(
-                            split.isByTopicId() ? topic.topicId() : topic.name(), partition.index(), records.buffer());
+                            split.isByTopicId() ? topic.topicId() : topic.name(),
+                            partition.index(),
+                            records.buffer(),
+                            error);
                 }
             }
             response.responses()

@@ -77,8 +77,7 @@ final class ProduceSplit {
     }
 
     void add(PartitionKey partition, ByteBuffer batches, PartitionProduceResponse answer) {
-        boolean overtakes = refused.precede(byTopicId, partition, batches);
-        split.add(partition, new Append.Part(partition, -1, batches, TransactionTerms.NONE, overtakes, null), answer);
+        split.add(partition, new Append.Part(partition, -1, batches), answer);
     }
 
     /** Batches for this partition are taken unread, as its topic says. */
@@ -289,15 +288,24 @@ final class ProduceSplit {
     }
 
     /** Done when every shard has answered; the answers are filled in then. */
-    Future<?> send(Bus bus, short acks, long deadlineMs) {
+    Future<?> send(Bus bus, short acks, long deadlineMs, long connectionId) {
+        split.shards().forEach(shard -> shard.parts().replaceAll(this::withEarlierError));
         return split.askEach(shard -> shard.parts().isEmpty()
                 ? Future.succeededFuture()
-                : bus.ask(shard.number(), new Append(Append.Origin.CLIENT, acks, deadlineMs, shard.parts()))
+                : bus.ask(
+                                shard.number(),
+                                new Append(Append.Origin.CLIENT, acks, deadlineMs, shard.parts(), connectionId))
                         .map(reply -> {
                             shard.fill(reply.results(), this::fill);
                             return true;
                         })
                         .otherwise(lost -> fill(shard, BusException.errorOf(lost))));
+    }
+
+    /** Looks only now, because earlier requests of the connection may have been rejected while this one was checked. */
+    private Append.Part withEarlierError(Append.Part part) {
+        Errors earlier = refused.onSend(byTopicId, part.partition(), part.records());
+        return earlier == Errors.NONE ? part : part.after(earlier);
     }
 
     private void fill(PartitionProduceResponse answer, Append.Result result) {
@@ -331,7 +339,7 @@ final class ProduceSplit {
 
     private void refuse(Append.Part part, PartitionProduceResponse answer, Errors error) {
         PartitionKey partition = part.partition();
-        refused.add(byTopicId ? partition.topicId() : partition.topic(), partition.partition(), part.records());
+        refused.add(byTopicId ? partition.topicId() : partition.topic(), partition.partition(), part.records(), error);
         refuse(answer, error);
     }
 }

@@ -4,6 +4,7 @@ package io.tailrace.broker.api.produce;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.producer.RefusedBatches;
 import java.nio.ByteBuffer;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Remembers batches that were rejected before they reached their shard, because the topic was still unknown or the shard
@@ -20,7 +21,7 @@ final class RefusedOnTheWay {
     private volatile boolean empty = true;
 
     /** @param topic name or id, whichever the request has */
-    void add(Object topic, int partition, ByteBuffer records) {
+    void add(Object topic, int partition, ByteBuffer records, Errors error) {
         long producerId = FirstBatch.producerId(records);
         if (producerId < 0) {
             return;
@@ -31,25 +32,28 @@ final class RefusedOnTheWay {
                     producerId,
                     FirstBatch.producerEpoch(records),
                     FirstBatch.baseSequence(records),
+                    error,
                     System.currentTimeMillis());
             empty = false;
         }
     }
 
-    /** Whether one that comes before this one was refused a moment ago. */
-    boolean precede(boolean byTopicId, PartitionKey partition, ByteBuffer records) {
+    /** Notes that a batch goes to its shard. Returns the error of an earlier batch that is still missing, or NONE. */
+    Errors onSend(boolean byTopicId, PartitionKey partition, ByteBuffer records) {
         if (empty || FirstBatch.producerId(records) < 0) {
-            return false;
+            return Errors.NONE;
         }
+        Named name = new Named(byTopicId ? partition.topicId() : partition.topic(), partition.partition());
+        long producerId = FirstBatch.producerId(records);
+        short epoch = FirstBatch.producerEpoch(records);
+        int sequence = FirstBatch.baseSequence(records);
         synchronized (batches) {
-            boolean found = batches.precede(
-                    new Named(byTopicId ? partition.topicId() : partition.topic(), partition.partition()),
-                    FirstBatch.producerId(records),
-                    FirstBatch.producerEpoch(records),
-                    FirstBatch.baseSequence(records),
-                    System.currentTimeMillis());
+            Errors earlier = batches.earlierError(name, producerId, epoch, sequence, System.currentTimeMillis());
+            if (earlier == Errors.NONE) {
+                batches.remove(name, producerId, epoch, sequence);
+            }
             empty = batches.isEmpty();
-            return found;
+            return earlier;
         }
     }
 }

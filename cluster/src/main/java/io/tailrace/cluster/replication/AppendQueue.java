@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.cluster.replication;
+
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds append requests while a {@link ReplicaWindow} is full, and shares the rate between their senders by bytes
+ * (self-clocked fair queueing). The requests of one sender keep their order.
+ *
+ * <p>A sender may pass a blocked one, so that a slow follower delays only its own partitions. It may then use only half
+ * of each window. The other half is reserved for the first sender, which would otherwise starve if it needs room in
+ * several windows at once.
+ *
+ * <p>The queue has no bound of its own: the listener and the gateway bound the bytes of open requests.
+ *
+ * @param <T> the host's handle for a request
+ */
+public final class AppendQueue<T> {
+
+    /** A request up to this size may borrow from a full window, so a quiet producer does not wait behind a bulk load. */
+    static final int SMALL_BYTES = 16 << 10;
+
+    private static final double PASSING_USAGE = 0.5;
+
+    /** Finds the window that blocks a request. */
+    @FunctionalInterface
+    public interface Gate<T> {
+        /** Returns the result of {@link ReplicaWindows#blocker} for the first blocked partition of the request. */
+        @Nullable
+        ReplicaWindow blocker(T request, double maxUsage);
+    }
+
+    private record Entry<T>(T request, long bytes) {}
+
+    private static final class Flow<T> {
+        final Object sender;
+        final ArrayDeque<Entry<T>> entries = new ArrayDeque<>();
+
+        /** The virtual time, in bytes, at which the first entry is due. */
+        long due;
+
+        /** Orders flows that are due at the same time. */
+        long sequence;
+
+        Flow(Object sender) {
+            this.sender = sender;
+        }
+    }
+
+    private final Map<Object, Flow<T>> bySender = new HashMap<>();
+    private final TreeSet<Flow<T>> byDue =
+            new TreeSet<>(Comparator.<Flow<T>>comparingLong(flow -> flow.due).thenComparingLong(flow -> flow.sequence));
+    private long virtualTime;
+    private long nextSequence;
+
+    public boolean isEmpty() {
+        return byDue.isEmpty();
+    }
+
+    /** Returns true if the request may be appended at once. Otherwise it is queued for {@link #drain}. */
+    public boolean offer(Object sender, T request, long bytes, Gate<T> gate) {
+        Flow<T> flow = isEmpty() ? null : bySender.get(sender);
+        if (flow != null) {
+            flow.entries.add(new Entry<>(request, bytes));
+            return false;
+        }
+        ReplicaWindow blocker = gate.blocker(request, isEmpty() ? 1 : PASSING_USAGE);
+        if (blocker == null || (bytes <= SMALL_BYTES && blocker.borrow(bytes))) {
+            return true;
+        }
+        flow = new Flow<>(sender);
+        flow.entries.add(new Entry<>(request, bytes));
+        bySender.put(sender, flow);
+        schedule(flow);
+        return false;
+    }
+
+    /**
+     * Passes all requests that have room to {@code append}, which must add their bytes to the windows before it returns.
+     *
+     * @return the window that blocks the first remaining request, or null if the queue is empty
+     */
+    public @Nullable ReplicaWindow drain(Gate<T> gate, Consumer<T> append) {
+        ReplicaWindow firstBlocker = null;
+        Flow<T> skipped = null;
+        while (!isEmpty()) {
+            Flow<T> flow = skipped == null ? byDue.first() : byDue.higher(skipped);
+            if (flow == null) {
+                break;
+            }
+            ReplicaWindow blocker = gate.blocker(flow.entries.element().request, skipped == null ? 1 : PASSING_USAGE);
+            if (blocker == null) {
+                append.accept(take(flow));
+            } else {
+                firstBlocker = firstBlocker == null ? blocker : firstBlocker;
+                skipped = flow;
+            }
+        }
+        return firstBlocker;
+    }
+
+    private T take(Flow<T> flow) {
+        byDue.remove(flow);
+        virtualTime = Math.max(virtualTime, flow.due);
+        T request = flow.entries.remove().request;
+        if (flow.entries.isEmpty()) {
+            bySender.remove(flow.sender);
+        } else {
+            schedule(flow);
+        }
+        return request;
+    }
+
+    private void schedule(Flow<T> flow) {
+        flow.due = virtualTime + flow.entries.element().bytes;
+        flow.sequence = nextSequence++;
+        byDue.add(flow);
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.ClusterProcesses;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** Twelve producers offer three nodes more than they can take. It runs alone, because it uses all cores. */
+@Isolated
+class FloodIT {
+
+    private static final String TOPIC = "flood";
+    private static final long RECORDS = Long.getLong("tailrace.flood.records", 12_000);
+    private static final int PRODUCERS = Integer.getInteger("tailrace.flood.producers", 12);
+
+    @Test
+    void storesEachRecordOnceAndKeepsAllReplicasInSync(@TempDir Path directory) throws Exception {
+        try (ClusterProcesses cluster = new ClusterProcesses(directory, 3)) {
+            for (int node = 1; node <= 3; node++) {
+                cluster.start(node, "log.retention.check.interval.ms", "2000", "cluster.tls", "off");
+            }
+            try (Admin admin = cluster.admin()) {
+                cluster.eventually(
+                        () -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
+                admin.createTopics(List.of(Flood.topic(TOPIC))).all().get();
+                cluster.eventually(() -> assertThat(stored(admin)).isZero());
+
+                Flood flood = new Flood();
+                flood.run(cluster.bootstrap(), TOPIC, PRODUCERS, RECORDS, Duration.ofMinutes(10));
+
+                assertThat(flood.errors()).as(cluster::outputs).isEmpty();
+                assertThat(flood.acknowledged()).isEqualTo(RECORDS);
+                assertThat(stored(admin)).as(cluster::outputs).isEqualTo(RECORDS);
+            }
+            for (int node = 1; node <= 3; node++) {
+                assertThat(cluster.printed(node)).noneMatch(line -> line.contains("left the in-sync replicas"));
+            }
+        }
+    }
+
+    private static long stored(Admin admin) throws Exception {
+        Map<TopicPartition, OffsetSpec> ends = IntStream.range(0, Flood.PARTITIONS)
+                .boxed()
+                .collect(Collectors.toMap(i -> new TopicPartition(TOPIC, i), i -> OffsetSpec.latest()));
+        return admin.listOffsets(ends).all().get().values().stream()
+                .mapToLong(ListOffsetsResultInfo::offset)
+                .sum();
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.replication;
+
+import static io.tailrace.broker.replication.TestNode.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.controller.TestController;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.bus.Read;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.LogRead;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Reads records that the node wrote before its restart, so that none of them counts as cached. */
+class ColdReadsTest {
+
+    private static final int PAGE_BYTES = 4096;
+
+    @TempDir
+    private Path directory;
+
+    private final TestController controller = new TestController();
+    private final CompletableFuture<Void> diskResponds = new CompletableFuture<>();
+    private TestNode node;
+
+    @AfterEach
+    void stop() {
+        diskResponds.complete(null);
+        node.close();
+    }
+
+    @Test
+    void onlyTheLoaderTouchesAPageFirst() {
+        int records = 1_500;
+        PartitionKey key = PartitionKey.of(fillAndRestart(records), 0);
+        await(node.fetch(key, 0)).results().getFirst().records().release(); // loads the log's state
+        Map<Path, BitSet> cached = new ConcurrentHashMap<>();
+        List<FailingDisk.Access> misses = new CopyOnWriteArrayList<>();
+        node.disk().onRead(access -> {
+            BitSet pages = cached.computeIfAbsent(access.file(), file -> new BitSet());
+            int first = (int) (access.position() / PAGE_BYTES);
+            int end = (int) Math.ceilDiv(access.position() + access.bytes(), PAGE_BYTES);
+            if (isLoader()) {
+                pages.set(first, end);
+            } else if (pages.nextClearBit(first) < end) {
+                misses.add(access);
+            }
+        });
+
+        for (long offset : new Random(1).longs(200, 0, records).toArray()) {
+            cached.clear();
+            LogRead.Records found =
+                    await(node.fetch(key, offset)).results().getFirst().records();
+            found.slices().forEach(slice -> slice.copyTo(ByteBuffer.allocate(slice.sizeBytes())));
+            found.release();
+
+            assertThat(found.baseOffset()).isEqualTo(offset);
+            assertThat(misses).as("offset %d", offset).isEmpty();
+        }
+    }
+
+    @Test
+    void aReadThatWaitsForTheDiskDelaysNoLiveTraffic() {
+        TopicImage topic = fillAndRestart(10);
+        PartitionKey old = PartitionKey.of(topic, 0);
+        PartitionKey live = PartitionKey.of(topic, 2);
+        assertThat(node.shardOf(live)).isEqualTo(node.shardOf(old));
+        node.disk().onRead(access -> {
+            if (isLoader()) {
+                diskResponds.join();
+            }
+        });
+
+        Future<Read.Reply> cold = node.fetch(old, 0);
+        assertThat(node.append(live, "new", 30_000).error()).isEqualTo(Errors.NONE);
+        assertThat(node.consumed(live)).containsExactly("new");
+        assertThat(cold.isComplete()).isFalse();
+
+        diskResponds.complete(null);
+        LogRead.Records found = await(cold).results().getFirst().records();
+        found.release();
+        assertThat(found.isEmpty()).isFalse();
+    }
+
+    private static boolean isLoader() {
+        return Thread.currentThread().getName().startsWith("tailrace-read-");
+    }
+
+    /** Batches are small, medium or larger than a fetch, in several segments with index entries on disk. */
+    private TopicImage fillAndRestart(int records) {
+        node = new TestNode(1, directory, controller, new TestWire());
+        TopicImage topic = controller.createTopic(
+                "cold", 3, List.of(1), Map.of("segment.bytes", "12000000", "max.message.bytes", "2000000"));
+        Random random = new Random(2);
+        await(Future.all(IntStream.range(0, records)
+                .map(i -> i % 300 == 7 ? 1_500_000 : random.nextInt(random.nextBoolean() ? 200 : 40_000))
+                .mapToObj(bytes -> node.send(PartitionKey.of(topic, 0), bytes))
+                .toList()));
+        node.close();
+        controller.fence(1, true);
+        node = new TestNode(1, directory, controller, new TestWire());
+        return topic;
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.broker.bus.Call;
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.replication.AppendQueue;
+import io.tailrace.cluster.replication.ReplicaWindow;
+import io.tailrace.cluster.replication.ReplicaWindows;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the append requests of a shard to its leaders no faster than the replicas confirm them
+ * (docs/decisions/0043). A request that waits here keeps its bytes, so the listener stops reading its connection.
+ *
+ * <p>Coordinators never wait, because groups and transactions must continue under load. The mirror does not wait
+ * either: it has one request in flight for each source node.
+ */
+final class BackPressure {
+
+    private record Request(Call<?> call, Append append, long receivedMs) {}
+
+    private final AppendQueue<Request> queue = new AppendQueue<>();
+    private final ReplicaWindows windows;
+    private final LeaderHost leaders;
+    private final HostedPartitions partitions;
+    private final LogMetrics meters;
+
+    /** The window that has blocked the queue since {@link #drainedMs}, or null. */
+    private @Nullable ReplicaWindow blocker;
+
+    private long drainedMs;
+
+    BackPressure(ReplicaWindows windows, LeaderHost leaders, HostedPartitions partitions, LogMetrics meters) {
+        this.windows = windows;
+        this.leaders = leaders;
+        this.partitions = partitions;
+        this.meters = meters;
+    }
+
+    void onAppend(Call<?> call, Append append, long nowMs) {
+        boolean isExempt = append.origin() == Append.Origin.COORDINATOR
+                || append.origin() == Append.Origin.MIRROR
+                || append.parts().isEmpty();
+        if (isExempt || queue.offer(sender(append), new Request(call, append, nowMs), append.bytes(), gate(nowMs))) {
+            leaders.onAppend(call, append, append.deadlineMs(), partitions, nowMs);
+        }
+    }
+
+    /** Requests without a connection come from the gateway and have one partition, in which they keep their order. */
+    private static Object sender(Append append) {
+        return append.connectionId() == Append.NO_CONNECTION
+                ? append.parts().getFirst().partition()
+                : append.connectionId();
+    }
+
+    /** Appends the waiting requests that have room now. Call this before the batches of the turn are written. */
+    void drain(long nowMs) {
+        if (blocker != null) {
+            meters.delayed(
+                    windows.isLocal(blocker) ? LogMetrics.LOCAL_DISK : blocker.nodeId(),
+                    Math.max(0, nowMs - drainedMs));
+        }
+        blocker = queue.isEmpty() ? null : queue.drain(gate(nowMs), request -> append(request, nowMs));
+        drainedMs = nowMs;
+    }
+
+    /** Appends all waiting requests, because the shard stops. */
+    void flush(long nowMs) {
+        blocker = queue.drain((request, maxUsage) -> null, request -> append(request, nowMs));
+    }
+
+    /** The timeout limits the wait for replicas, as in Kafka. A request that timed out after its append would be sent again. */
+    private void append(Request request, long nowMs) {
+        long deadlineMs = request.append.deadlineMs();
+        long shiftedMs = Math.max(deadlineMs, deadlineMs + (nowMs - request.receivedMs)); // also if the sum overflows
+        leaders.onAppend(request.call, request.append, shiftedMs, partitions, nowMs);
+    }
+
+    private AppendQueue.Gate<Request> gate(long nowMs) {
+        return (request, maxUsage) -> {
+            for (Append.Part part : request.append.parts()) {
+                HostedPartition partition = partitions.hosted(part.partition());
+                ReplicaWindow full = partition == null ? null : windows.blocker(partition.leader(), maxUsage, nowMs);
+                if (full != null) {
+                    return full;
+                }
+            }
+            return null;
+        };
+    }
+}

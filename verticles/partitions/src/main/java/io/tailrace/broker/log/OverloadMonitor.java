@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether a node is at its limit, and names the likely cause. A node is at its limit if producers waited for
+ * back-pressure during half of the last interval. Thread-safe.
+ */
+public final class OverloadMonitor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OverloadMonitor.class);
+
+    static final long INTERVAL_MS = 10_000;
+
+    /** The cause may change with each interval, but the log repeats the warning only this often. */
+    private static final long WARNING_INTERVAL_MS = 60_000;
+
+    private static final double BUSY_CPU = 0.9;
+
+    /** The share of the waiting time that makes one replica the cause. */
+    private static final double DOMINANT = 0.85;
+
+    public enum Cause {
+        CPU,
+        DISK,
+        NETWORK,
+        FOLLOWER;
+
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** @param reason a clause for the log and the console */
+    public record Overload(Cause cause, String reason) {}
+
+    private final DoubleSupplier cpuLoad;
+    private final Map<Integer, Long> delayMsByReplica = new HashMap<>();
+    private long syncNanos;
+    private long intervalStartMs;
+    private long nextWarningMs = Long.MIN_VALUE;
+    private boolean warned;
+    private boolean isSamplingCpu;
+    private volatile @Nullable Overload overload;
+
+    /** @param cpuLoad returns the load of the node's cores since its last call, from 0 to 1 */
+    public OverloadMonitor(DoubleSupplier cpuLoad, long nowMs) {
+        this.cpuLoad = cpuLoad;
+        this.intervalStartMs = nowMs;
+    }
+
+    public Optional<Overload> overload() {
+        return Optional.ofNullable(overload);
+    }
+
+    /** See {@link LogMetrics#delayed}. */
+    public synchronized void delayed(int replicaId, long millis) {
+        delayMsByReplica.merge(replicaId, millis, Long::sum);
+    }
+
+    public synchronized void synced(long nanos) {
+        syncNanos += nanos;
+    }
+
+    public synchronized void tick(long nowMs) {
+        long elapsedMs = nowMs - intervalStartMs;
+        if (!isSamplingCpu && !delayMsByReplica.isEmpty()) {
+            isSamplingCpu = true;
+            double unused = cpuLoad.getAsDouble(); // starts the sample, which a node below its limit never needs
+            return;
+        }
+        if (elapsedMs < INTERVAL_MS) {
+            return;
+        }
+        long delayMs =
+                delayMsByReplica.values().stream().mapToLong(Long::longValue).sum();
+        Overload found = 2 * delayMs < elapsedMs ? null : diagnose(delayMs, elapsedMs);
+        if (found != null && nowMs >= nextWarningMs) {
+            LOG.warn("the node is at its limit and slows producers down: {}", found.reason());
+            nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+            warned = true;
+        } else if (found == null && warned) {
+            LOG.info("the node no longer slows producers down");
+            warned = false;
+        }
+        overload = found;
+        delayMsByReplica.clear();
+        syncNanos = 0;
+        isSamplingCpu = found != null;
+        intervalStartMs = nowMs;
+    }
+
+    private Overload diagnose(long delayMs, long elapsedMs) {
+        if (cpuLoad.getAsDouble() >= BUSY_CPU) {
+            return new Overload(Cause.CPU, "its CPU is fully used");
+        }
+        Optional<Integer> slowest = delayMsByReplica.entrySet().stream()
+                .filter(entry -> entry.getValue() >= DOMINANT * delayMs)
+                .map(Map.Entry::getKey)
+                .findAny();
+        if (slowest.isPresent() && slowest.get() != LogMetrics.LOCAL_DISK) {
+            return new Overload(Cause.FOLLOWER, "node " + slowest.get() + " copies records too slowly");
+        }
+        // All followers are slow. They write the same records, so an idle disk here means idle disks there.
+        boolean isDiskBusy = slowest.isPresent() || 2 * syncNanos / 1_000_000 >= elapsedMs;
+        return isDiskBusy
+                ? new Overload(Cause.DISK, "the disks write no faster")
+                : new Overload(Cause.NETWORK, "the network to its followers is no faster");
+    }
+}

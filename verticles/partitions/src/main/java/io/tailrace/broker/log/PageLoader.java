@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.segment.Prefetch;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread on which a shard's cold reads wait for the disk. Reads take turns in small steps, so a sync queues behind
+ * one step at most, and a short read does not wait for a long one.
+ *
+ * <p>While the node has syncs to do, the thread pauses after each step that had to wait. A volume with a rate limit
+ * otherwise has no credit left for them.
+ */
+final class PageLoader {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PageLoader.class);
+
+    private static final int STEP_BYTES = 256 << 10;
+
+    /** A faster step came from the page cache, or from a disk that is far from its limit. */
+    private static final long SLOW_STEP_NANOS = 1_000_000;
+
+    /** The pause is this part of the step's time. */
+    private static final int PAUSE_DIVISOR = 4;
+
+    private static final long MAX_PAUSE_NANOS = 50_000_000;
+
+    private final ScheduledExecutorService thread;
+    private final BooleanSupplier hasSyncs;
+
+    /** The loader's thread only. */
+    private long pauseEndNanos = System.nanoTime();
+
+    /** @param hasSyncs returns true while producers write to this node; called on the loader's thread */
+    PageLoader(int shard, BooleanSupplier hasSyncs) {
+        this.hasSyncs = hasSyncs;
+        this.thread = new ScheduledThreadPoolExecutor(
+                1, Thread.ofPlatform().daemon().name("tailrace-read-" + shard).factory());
+    }
+
+    /** Loads and releases the pages. The future never fails, and completes on the loader's thread. */
+    Future<Void> load(List<Prefetch> pages) {
+        Promise<Void> loaded = Promise.promise();
+        ArrayDeque<Prefetch> remaining = new ArrayDeque<>(pages);
+        thread.execute(() -> step(remaining, loaded));
+        return loaded.future();
+    }
+
+    private void step(ArrayDeque<Prefetch> remaining, Promise<Void> loaded) {
+        long startNanos = System.nanoTime();
+        if (startNanos - pauseEndNanos >= 0) {
+            advance(remaining);
+            long nanos = System.nanoTime() - startNanos;
+            if (nanos > SLOW_STEP_NANOS && hasSyncs.getAsBoolean()) {
+                pauseEndNanos = startNanos + nanos + Math.min(MAX_PAUSE_NANOS, nanos / PAUSE_DIVISOR);
+            }
+        }
+        if (remaining.isEmpty()) {
+            loaded.complete();
+        } else {
+            ScheduledFuture<?> unused = thread.schedule(
+                    () -> step(remaining, loaded), pauseEndNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private static void advance(ArrayDeque<Prefetch> remaining) {
+        Prefetch pages = remaining.remove();
+        try {
+            boolean hasMore = false;
+            try {
+                hasMore = pages.step(STEP_BYTES);
+            } finally {
+                if (hasMore) {
+                    remaining.addFirst(pages);
+                } else {
+                    pages.release();
+                }
+            }
+        } catch (StorageException e) {
+            LOG.warn("cannot load pages for a read", e); // the read itself meets the error, and takes the log offline
+        }
+    }
+
+    /** Call this when all loads have completed. */
+    void close() {
+        thread.shutdown(); // an interrupt would close the file that is being read
+    }
+}

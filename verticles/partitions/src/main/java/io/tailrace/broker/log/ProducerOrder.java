@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.log.producer.ProducerStates;
+import io.tailrace.log.producer.RefusedBatches;
+import io.tailrace.protocol.record.RecordBatchView;
+import java.util.List;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the batches of an idempotent producer that were in flight behind a rejected one.
+ *
+ * <p><b>They get the same retriable error.</b> A connection runs several requests at once, so the cause of the first
+ * error can be gone when the next batch arrives. After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would take a new epoch for
+ * all partitions and send stored batches again as new ones.
+ *
+ * <p><b>They must not be appended first.</b> A log accepts any sequence from an unknown producer. That is right after its
+ * topic was recreated or the producer expired. It is wrong in two cases:
+ *
+ * <ul>
+ *   <li>This node has just rejected an earlier batch ({@link RefusedBatches}), which the producer will send again.
+ *   <li>The leader has changed, and the producer got its id after this node opened the partition. Another leader may have
+ *       rejected its first batch, which must have sequence 0.
+ * </ul>
+ */
+final class ProducerOrder {
+
+    private final RefusedBatches<PartitionKey> refused = new RefusedBatches<>();
+    private final RecordBatchView view = new RecordBatchView();
+
+    /** Returns the error for a batch that has overtaken the first batch of its producer, or null. */
+    Append.@Nullable Result check(HostedPartition partition, Append.Part part, long nowMs) {
+        if (!isSequenced(part) || view.baseSequence() <= 0) {
+            return null;
+        }
+        long producerId = view.producerId();
+        ProducerStates producers = partition.log().producers();
+        if (producers.knows(producerId)) {
+            return null;
+        }
+        boolean isNew = partition.leader().leaderEpoch() > 0
+                && producerId >= partition.firstNewProducerId()
+                && producerId > producers.forgottenUpTo();
+        if (!isNew && earlierError(part, nowMs) == Errors.NONE) {
+            return null;
+        }
+        String message = "sequence " + view.baseSequence() + " of producer " + producerId
+                + " has overtaken its first batch in this partition";
+        return explain(part, Append.Result.refused(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, message), nowMs);
+    }
+
+    /** Replaces OUT_OF_ORDER_SEQUENCE_NUMBER by the error of the missing batch, if the producer retries that. */
+    Append.Result explain(Append.Part part, Append.Result result, long nowMs) {
+        if (result.error() != Errors.OUT_OF_ORDER_SEQUENCE_NUMBER || !isSequenced(part)) {
+            return result;
+        }
+        Errors earlier = earlierError(part, nowMs);
+        // Only the Java client retries CORRUPT_MESSAGE.
+        if (!(earlier.exception() instanceof RetriableException) || earlier == Errors.CORRUPT_MESSAGE) {
+            return result;
+        }
+        String message = "an earlier batch of producer " + view.producerId() + " was rejected with this error";
+        return new Append.Result(earlier, -1, -1, result.logStartOffset(), List.of(), message);
+    }
+
+    void refused(Append.Part part, Errors error, long nowMs) {
+        if (isSequenced(part)) {
+            refused.add(part.partition(), view.producerId(), view.producerEpoch(), view.baseSequence(), error, nowMs);
+        }
+    }
+
+    void accepted(Append.Part part) {
+        if (!refused.isEmpty() && isSequenced(part)) {
+            refused.remove(part.partition(), view.producerId(), view.producerEpoch(), view.baseSequence());
+        }
+    }
+
+    /** Moves the view to the first batch, and returns true if an idempotent producer wrote it. */
+    private boolean isSequenced(Append.Part part) {
+        return view.over(part.records()).next() && view.hasProducerId();
+    }
+
+    private Errors earlierError(Append.Part part, long nowMs) {
+        return part.earlierError() != Errors.NONE
+                ? part.earlierError()
+                : refused.earlierError(
+                        part.partition(), view.producerId(), view.producerEpoch(), view.baseSequence(), nowMs);
+    }
+}
