@@ -72,6 +72,7 @@ public final class ReplicaWindow {
 
     void appended(Object partition, long baseOffset, long endOffset, int bytes, long nowMs) {
         if (inFlightBytes == 0) {
+            resize();
             progressMs = nowMs;
         }
         Range range = unconfirmed.computeIfAbsent(partition, first -> new Range());

@@ -168,7 +168,7 @@ class BackPressureSimulationTest {
         for (long endMs = nowMs + millis; nowMs < endMs; nowMs += STEP_MS) {
             followers.forEach(Follower::step);
             for (Producer producer : producers) {
-                while (producer.queued < 4) {
+                while (producer.queued < Math.max(2, 4 * MB / producer.bytes)) {
                     producer.queued++;
                     if (queue.offer(producer, producer, producer.bytes, this::blocker)) {
                         producer.append();
