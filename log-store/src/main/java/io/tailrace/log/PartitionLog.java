@@ -126,10 +126,7 @@ public final class PartitionLog {
         return state.logEndOffset();
     }
 
-    /**
-     * The end offset that counts towards acknowledgements and the high watermark: what is synced where {@code
-     * flush.messages=1}, what is written where the topic opted out.
-     */
+    /** Returns the end offset that counts for acknowledgements: synced with {@code flush.messages=1}, otherwise written. */
     public long durableEndOffset() {
         long end = state.logEndOffset(); // asked first: it may have to be found out
         if (!state.config().flush().syncsEveryBatch()) {
@@ -331,10 +328,7 @@ public final class PartitionLog {
         return state.inMemory() != null;
     }
 
-    /**
-     * Whether {@link #dirtyRatio} may find something. A log that is not in memory is worth loading for it once after its last use, and then each hour, and not
-     * if it has one segment.
-     */
+    /** Returns true if {@link #dirtyRatio} is worth a call. An unloaded log of several segments qualifies once, then hourly. */
     public boolean mayBeDirty(long nowMs) {
         return state.cleaning().mayBeDirty(nowMs);
     }
@@ -369,10 +363,7 @@ public final class PartitionLog {
         }
     }
 
-    /**
-     * All of a pass has been taken in; the next one begins at {@code endOffset}. In the next checkpoint; if a crash takes that, the
-     * pass is done again.
-     */
+    /** Ends a pass; the next begins at {@code endOffset}. A crash before the next checkpoint repeats the pass. */
     public boolean cleanedTo(CleaningClaim claim, long endOffset) {
         return state.cleaning().cleanedTo(claim, endOffset);
     }
