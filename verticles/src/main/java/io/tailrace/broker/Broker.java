@@ -136,10 +136,6 @@ public final class Broker {
         this.config = config;
         this.peers = seat.peers();
         this.membership = seat.membership();
-        membership.ifPresent(it -> it.ended()
-                .onFailure(failure -> broken.tryComplete(new IllegalStateException(
-                        "this node cannot become a member of the cluster's membership: " + failure.getMessage(),
-                        failure))));
         this.storage = storage;
         this.directories = storage.directories();
         this.metadata =

@@ -36,7 +36,9 @@ import io.vertx.core.eventbus.MessageCodec;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -239,7 +241,7 @@ class DirectMembershipTest {
     }
 
     @Test
-    void aNodeGivesUpOnlyAfterSeveralFailedJoins() throws Exception {
+    void aNodeKeepsTryingToJoinUntilItLeaves() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         MemberKeeper keeper = new MemberKeeper(
                 ended -> {
@@ -249,7 +251,29 @@ class DirectMembershipTest {
 
         keeper.begin(open(1, TLS).vertx());
 
-        assertThatThrownBy(() -> done(keeper.ended())).hasRootCauseMessage("attempt " + MemberKeeper.ATTEMPTS);
+        await().atMost(Duration.ofSeconds(120)).until(() -> attempts.get() > 5);
+        assertThat(keeper.ended().isComplete()).isFalse();
+        done(keeper.leave());
+    }
+
+    @Test
+    void aNodeThatHazelcastRemovesStaysReachableWhileItsClusterPortIsOpen() throws Exception {
+        Node one = start(1);
+        Node two = start(2);
+        listen(two, "node 2");
+        allKnowAll();
+
+        try (ServerSocket clusterPort = new ServerSocket(two.address().port(), 50, InetAddress.getLoopbackAddress())) {
+            clusterPort.setSoTimeout(60_000);
+            member(two).shutdown();
+            clusterPort.accept().close();
+            clusterPort.accept().close();
+
+            assertThat(member(one).getCluster().getMembers()).hasSize(1);
+            assertThat(done(ask(one, 2))).isEqualTo("node 2");
+        }
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> one.membership().addressOf(2).isEmpty());
     }
 
     @Test

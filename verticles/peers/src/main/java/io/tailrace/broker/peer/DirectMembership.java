@@ -15,6 +15,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxException;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Counter;
 import io.vertx.core.shareddata.Lock;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -61,11 +64,18 @@ public final class DirectMembership implements ClusterManager {
     /** How long a stopping node waits for a join in progress. */
     private static final long LEAVE_MS = 5_000;
 
+    private static final int PROBE_TIMEOUT_MS = 10_000;
+    private static final long PROBE_INTERVAL_MS = 5_000;
+
     private final NodeSeat own;
     private final Supplier<Config> config;
     private final NodeTls tls;
     private final OlderNodes older;
     private final Map<Integer, NodeSeat> seats = new ConcurrentHashMap<>();
+
+    /** The bus ids of nodes that Hazelcast has removed, and whose cluster port still accepts connections. */
+    private final Set<String> suspects = ConcurrentHashMap.newKeySet();
+
     private final MemberKeeper keeper = new MemberKeeper(this::becomeMember, new Members());
     private volatile @Nullable Vertx vertx;
     private volatile @Nullable Context bus;
@@ -94,12 +104,12 @@ public final class DirectMembership implements ClusterManager {
         return Optional.ofNullable(bus);
     }
 
-    /** Done when this node is a member of Hazelcast; fails if it cannot be one. */
+    /** Done when this node is a member of Hazelcast for the first time. */
     public Future<Void> begun() {
         return keeper.joined();
     }
 
-    /** Fails when this node has given up joining Hazelcast, at its start or later. */
+    /** Completes when this node has left Hazelcast for good. */
     public Future<Void> ended() {
         return keeper.ended();
     }
@@ -137,6 +147,7 @@ public final class DirectMembership implements ClusterManager {
         if (value == null || busId == null) {
             return; // of no node of ours
         }
+        suspects.remove(busId);
         int at = value.indexOf('@');
         met(new NodeSeat(
                 Integer.parseInt(value.substring(0, at)),
@@ -164,12 +175,33 @@ public final class DirectMembership implements ClusterManager {
         }
     }
 
-    private synchronized void lost(String busId) {
-        seats.forEach((node, seat) -> {
-            if (node != own.nodeId() && seat.busId().equals(busId) && seats.remove(node, seat)) {
-                moved(node, List.of());
+    /** Hazelcast also removes members that run, as when only its own port is blocked. So the cluster port decides. */
+    private void lost(String busId) {
+        for (NodeSeat seat : seats.values()) {
+            if (seat.nodeId() != own.nodeId() && seat.busId().equals(busId) && suspects.add(busId)) {
+                probe(seat);
             }
-        });
+        }
+    }
+
+    /** Repeats until the node is a member again, has been replaced, or accepts no connection. */
+    private void probe(NodeSeat seat) {
+        Vertx current = vertx;
+        if (current == null || !active || !suspects.contains(seat.busId()) || !seat.equals(seats.get(seat.nodeId()))) {
+            suspects.remove(seat.busId());
+            return;
+        }
+        NetClient client = current.createNetClient(new NetClientOptions().setConnectTimeout(PROBE_TIMEOUT_MS));
+        client.connect(seat.address().port(), seat.address().host())
+                .eventually(client::close)
+                .onSuccess(closed -> current.setTimer(PROBE_INTERVAL_MS, due -> probe(seat)))
+                .onFailure(unreachable -> forget(seat));
+    }
+
+    private synchronized void forget(NodeSeat seat) {
+        if (suspects.remove(seat.busId()) && seats.remove(seat.nodeId(), seat)) {
+            moved(seat.nodeId(), List.of());
+        }
     }
 
     /** Notifies the bus of new registrations, as it caches the old ones. */

@@ -19,16 +19,14 @@ import org.slf4j.LoggerFactory;
  * Keeps this node a member of Hazelcast, on a thread of its own.
  *
  * <p>Hazelcast ends a member that cannot join the others in time, at its start or when two groups merge. That happens
- * when several nodes start together on a busy machine. The node serves without the member, so it joins again.
+ * when several nodes start together on a busy machine. The node serves without the member, so it keeps trying to join, with growing pauses.
  */
 final class MemberKeeper {
 
-    /** The node stops after so many failed joins in a row: nodes that rely on the membership cannot find it. */
-    static final int ATTEMPTS = 5;
-
     private static final Logger LOG = LoggerFactory.getLogger(MemberKeeper.class);
 
-    private static final long PAUSE_MS = 500;
+    private static final long MIN_PAUSE_MS = 500;
+    private static final long MAX_PAUSE_MS = 60_000;
     private static final long PATIENCE_S = 60;
 
     private final Function<Runnable, HazelcastInstance> joining;
@@ -51,7 +49,7 @@ final class MemberKeeper {
         return joined.future();
     }
 
-    /** Succeeds when the node has left; fails when it has given up joining. */
+    /** Completes when the node has left. */
     Future<Void> ended() {
         return ended.future();
     }
@@ -77,20 +75,16 @@ final class MemberKeeper {
     }
 
     private void keep(Vertx vertx) {
-        int failures = 0;
+        long pauseMs = 0;
         while (prepare()) {
             try {
-                if (failures > 0 && wakeUp.tryAcquire(PAUSE_MS, TimeUnit.MILLISECONDS)) {
+                if (pauseMs > 0 && wakeUp.tryAcquire(pauseMs, TimeUnit.MILLISECONDS)) {
                     continue;
                 }
                 stayMember(vertx);
-                failures = 0;
+                pauseMs = 0;
             } catch (RuntimeException | TimeoutException | InterruptedException failure) {
-                if (++failures == ATTEMPTS) {
-                    joined.tryFail(failure);
-                    ended.fail(failure);
-                    return;
-                }
+                pauseMs = Math.clamp(2 * pauseMs, MIN_PAUSE_MS, MAX_PAUSE_MS);
                 if (!isLeaving) {
                     LOG.warn("this node could not join the membership, and tries again: {}", failure.toString());
                 }
