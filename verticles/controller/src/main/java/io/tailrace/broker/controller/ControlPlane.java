@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -146,6 +147,12 @@ public final class ControlPlane {
                     .timeout(
                             Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime())),
                             TimeUnit.MILLISECONDS)
+                    .recover(failure -> Future.failedFuture(
+                            failure instanceof TimeoutException
+                                    ? new TimeoutException("node " + config.nodeId()
+                                            + " has registered, but the controller has not activated it in time. Check the load of the"
+                                            + " voters and their cluster ports, and start the node again")
+                                    : failure))
                     .onSuccess(active -> images.started());
         });
     }
