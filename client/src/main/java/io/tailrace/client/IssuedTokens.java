@@ -14,6 +14,7 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.util.Base64;
+import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,9 @@ final class IssuedTokens implements Tokens {
 
     private static final long TIMEOUT_MS = 10_000;
     private static final int OK = 200;
+    private static final int REQUEST_TIMEOUT = 408;
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final int SERVER_ERROR = 500;
 
     private final URI issuer;
     private final String client;
@@ -72,12 +76,18 @@ final class IssuedTokens implements Tokens {
     }
 
     private synchronized String read(int status, Buffer body) {
+        if (status == REQUEST_TIMEOUT || status == TOO_MANY_REQUESTS || status >= SERVER_ERROR) {
+            throw new NetworkException("%s is not available: status %d".formatted(issuer, status));
+        }
         JsonObject answer = status == OK ? body.toJsonObject() : new JsonObject();
         String token = answer.getString("access_token");
         if (token == null) {
             throw new SaslAuthenticationException("%s gives %s no token: status %d".formatted(issuer, client, status));
         }
-        long seconds = answer.getLong("expires_in", 0L);
+        // Microsoft Entra's v1 endpoint sends the number as a string.
+        long seconds = answer.getValue("expires_in") instanceof String text
+                ? Long.parseLong(text.strip())
+                : answer.getLong("expires_in", 0L);
         freshUntilMs = System.currentTimeMillis() + seconds * 800;
         return token;
     }

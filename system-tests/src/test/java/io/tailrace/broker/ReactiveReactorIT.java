@@ -37,6 +37,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -82,6 +83,28 @@ class ReactiveReactorIT {
                                 .sum()
                         == 1_000);
         sender.close().block(PATIENCE);
+    }
+
+    @Test
+    void aChainThatEndsWithCloseWritesItsRecordsFirst() {
+        String topic = name("closing");
+        fixture.broker().topic(topic, 1);
+        KafkaSender<String, String> sender = KafkaSender.create(SenderOptions.create(serializing()));
+        AtomicInteger written = new AtomicInteger();
+
+        sender.send(Flux.range(0, 10).map(i -> record(topic, "v" + i)))
+                .doOnNext(result -> written.addAndGet(result.exception() == null ? 1 : 0))
+                .then(sender.close())
+                .block(PATIENCE);
+
+        assertThat(written).hasValue(10);
+    }
+
+    private static Map<String, Object> serializing() {
+        return Map.of(
+                "bootstrap.servers", fixture.broker().address(),
+                "key.serializer", StringSerializer.class,
+                "value.serializer", StringSerializer.class);
     }
 
     @Test

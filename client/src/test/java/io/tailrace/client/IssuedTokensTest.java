@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import java.net.URI;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class IssuedTokensTest {
+
+    private final Vertx vertx = Vertx.vertx();
+    private final AtomicInteger requests = new AtomicInteger();
+
+    @AfterEach
+    void close() {
+        vertx.close().await();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"400, false", "401, false", "429, true", "503, true"})
+    void retriesOnlyWhileTheServiceIsUnavailable(int status, boolean isRetried) {
+        IssuedTokens tokens = tokens(status, "");
+
+        assertThat(Attempts.isPassing(catchThrowable(() -> next(tokens)))).isEqualTo(isRetried);
+    }
+
+    @Test
+    void acceptsTheLifetimeAsAString() {
+        IssuedTokens tokens = tokens(200, "{\"access_token\":\"t\",\"expires_in\":\"3599\"}");
+
+        assertThat(next(tokens)).isEqualTo("t");
+        assertThat(next(tokens)).isEqualTo("t");
+        assertThat(requests).hasValue(1);
+    }
+
+    private IssuedTokens tokens(int status, String body) {
+        HttpServer service = vertx.createHttpServer()
+                .requestHandler(request -> {
+                    requests.incrementAndGet();
+                    request.response().setStatusCode(status).end(body);
+                })
+                .listen(0, "127.0.0.1")
+                .await();
+        return new IssuedTokens(URI.create("http://127.0.0.1:" + service.actualPort()), "client", "secret", "");
+    }
+
+    private String next(IssuedTokens tokens) {
+        return tokens.next(VertxInside.of(vertx), vertx.getOrCreateContext()).await();
+    }
+}
