@@ -53,6 +53,10 @@ final class BackPressure {
                 : append.connectionId();
     }
 
+    boolean isEmpty() {
+        return queue.isEmpty();
+    }
+
     /** Appends the waiting requests that have room now. Call this before the batches of the turn are written. */
     void drain(long nowMs) {
         if (blocker != null) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.segment.Prefetch;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -87,7 +86,7 @@ final class PageLoader {
                     pages.release();
                 }
             }
-        } catch (StorageException e) {
+        } catch (RuntimeException e) {
             LOG.warn("cannot load pages for a read", e); // the read itself meets the error, and takes the log offline
         }
     }

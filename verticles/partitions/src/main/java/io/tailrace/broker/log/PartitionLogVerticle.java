@@ -283,7 +283,7 @@ public final class PartitionLogVerticle extends VerticleBase {
         // 1. Stage the waiting appends that have room, write all batches and start their sync. Step 2 needs them in the
         // files.
         backPressure.drain(nowMs);
-        commit.endTurn(queue.isEmpty(), nowMs, this::afterSync);
+        commit.endTurn(queue.isEmpty() && backPressure.isEmpty(), nowMs, this::afterSync);
 
         // 2. Decide all replies that the write or the last sync has made possible.
         parked.endTurn();
