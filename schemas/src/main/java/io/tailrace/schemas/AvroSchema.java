@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.DoubleNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.ByteBuffer;
 import java.util.Collection;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.apache.avro.NameValidator;
+import java.util.stream.Collectors;
 import org.apache.avro.Schema;
-import org.apache.avro.SchemaParseException;
 import org.jspecify.annotations.Nullable;
 
 /** An Avro schema, parsed and printed by Apache Avro. */
@@ -36,40 +35,19 @@ final class AvroSchema implements ParsedSchema {
         this.text = schema.toString(referenced, false);
     }
 
-    static ParsedSchema parse(String text, Map<String, String> references, boolean validate) {
-        Map<String, Schema> known = new LinkedHashMap<>();
+    static ParsedSchema parse(String text, Map<String, String> references, boolean validate, ParseBudget budget) {
+        AvroParser parser = new AvroParser(budget);
         references.forEach((name, referenced) -> {
             try {
-                parseWith(known, referenced, false);
+                parser.parse(referenced, false);
+            } catch (SchemaTooLargeException e) {
+                throw e;
             } catch (RuntimeException e) {
                 throw new InvalidSchemaException("reference '" + name + "': " + e.getMessage(), e);
             }
         });
-        List<Schema> referenced = List.copyOf(known.values());
-        return new AvroSchema(parseWith(known, text, validate), referenced);
-    }
-
-    /** Parses a text that may use the known types or repeat their definitions, and adds its own types to them. */
-    private static Schema parseWith(Map<String, Schema> known, String text, boolean validate) {
-        Map<String, Schema> usable = new LinkedHashMap<>(known);
-        while (true) {
-            Schema.Parser parser = new Schema.Parser(
-                            validate ? NameValidator.UTF_VALIDATOR : NameValidator.NO_VALIDATION)
-                    .setValidateDefaults(validate)
-                    .addTypes(usable.values());
-            try {
-                Schema schema = parser.parse(text);
-                parser.getTypes().forEach(known::putIfAbsent);
-                return schema;
-            } catch (SchemaParseException e) {
-                if (e.getCause() instanceof JsonProcessingException syntax) {
-                    throw new InvalidSchemaException(JsonText.describe(syntax), e);
-                }
-                if (usable.remove(String.valueOf(e.getMessage()).replace("Can't redefine: ", "")) == null) {
-                    throw e;
-                }
-            }
-        }
+        List<Schema> referenced = parser.types();
+        return new AvroSchema(parser.parse(text, validate), referenced);
     }
 
     @Override
@@ -105,8 +83,7 @@ final class AvroSchema implements ParsedSchema {
         Map<String, JsonNode> custom = new TreeMap<>();
         node.properties().forEach(attribute -> {
             String name = attribute.getKey();
-            JsonNode value =
-                    NESTED.contains(name) ? normalized(attribute.getValue()) : JsonText.sorted(attribute.getValue());
+            JsonNode value = normalized(name, attribute.getValue(), node.path("type"));
             if (STANDARD.contains(name)) {
                 copy.set(name, value);
             } else {
@@ -114,6 +91,44 @@ final class AvroSchema implements ParsedSchema {
             }
         });
         return copy.setAll(custom);
+    }
+
+    private static JsonNode normalized(String attribute, JsonNode value, JsonNode type) {
+        if (attribute.equals("aliases") && value.isArray()) {
+            return JsonNodeFactory.instance
+                    .arrayNode()
+                    .addAll(value.valueStream()
+                            .sorted(Comparator.comparing(JsonNode::asText))
+                            .toList());
+        }
+        if (attribute.equals("default")) {
+            return JsonText.sort(withFractions(value, type));
+        }
+        return NESTED.contains(attribute) ? normalized(value) : JsonText.sort(value);
+    }
+
+    /** Writes {@code 0} as {@code 0.0} where the type is float or double. A default belongs to the first branch of a union. */
+    private static JsonNode withFractions(JsonNode value, JsonNode type) {
+        JsonNode first = type.isArray() ? type.path(0) : type;
+        String name = (first.isObject() ? first.path("type") : first).asText();
+        if (value.isIntegralNumber() && (name.equals("double") || name.equals("float"))) {
+            return DoubleNode.valueOf(value.doubleValue());
+        }
+        if (value instanceof ArrayNode items) {
+            for (int i = 0; i < items.size(); i++) {
+                items.set(i, withFractions(items.get(i), first.path("items")));
+            }
+        } else if (name.equals("map")) {
+            value.properties().forEach(entry -> entry.setValue(withFractions(entry.getValue(), first.path("values"))));
+        }
+        return value;
+    }
+
+    @Override
+    public Set<String> fieldNames() {
+        return schema.getType() == Schema.Type.RECORD
+                ? schema.getFields().stream().map(Schema.Field::name).collect(Collectors.toSet())
+                : Set.of();
     }
 
     @Override
@@ -125,9 +140,9 @@ final class AvroSchema implements ParsedSchema {
     }
 
     @Override
-    public List<String> problemsReading(ParsedSchema writer, boolean lenient) {
+    public List<String> problemsReading(ParsedSchema writer, CompatibilityCheck check) {
         return writer instanceof AvroSchema avro
-                ? SchemaComparison.run(comparison -> new AvroComparison(comparison).compare(schema, avro.schema))
+                ? SchemaComparison.run(check, comparison -> new AvroComparison(comparison).compare(schema, avro.schema))
                 : SchemaComparison.ofTypes(this, writer);
     }
 

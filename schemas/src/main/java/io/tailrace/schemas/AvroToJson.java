@@ -9,12 +9,16 @@ import java.util.List;
 import java.util.UUID;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
 
 /** Converts Avro's binary encoding to JSON in one pass. No length in the data causes an allocation larger than the data. */
 final class AvroToJson {
 
     private final ByteBuffer in;
     private final JsonOutput out;
+
+    /** Finds out which plain values would encode to another branch. Most records need none. */
+    private @Nullable JsonToAvro encoder;
 
     private AvroToJson(ByteBuffer in, JsonOutput out) {
         this.in = in;
@@ -23,7 +27,12 @@ final class AvroToJson {
 
     static String decode(Schema schema, ByteBuffer payload, int maxLength) {
         AvroToJson decoder = new AvroToJson(payload.slice().order(ByteOrder.LITTLE_ENDIAN), new JsonOutput(maxLength));
-        decoder.value(schema);
+        if (schema.getType() == Schema.Type.BYTES) {
+            // Confluent's serializers write such a value without its length.
+            decoder.binary(schema, decoder.take(payload.remaining()));
+        } else {
+            decoder.value(schema);
+        }
         if (decoder.in.hasRemaining()) {
             throw new InvalidDataException(decoder.in.remaining() + " bytes follow the end of the Avro data");
         }
@@ -41,11 +50,56 @@ final class AvroToJson {
             case BYTES -> binary(schema, take(ZigZag.read(in)));
             case FIXED -> binary(schema, take(schema.getFixedSize()));
             case ENUM -> out.string(choice(schema.getEnumSymbols(), "enum"));
-            case UNION -> value(choice(schema.getTypes(), "union"));
+            case UNION -> union(schema);
             case RECORD -> record(schema);
             case ARRAY -> array(schema.getElementType());
             case MAP -> map(schema.getValueType());
         }
+    }
+
+    /** Writes the plain value, or {@code {"branch": value}} if the plain value does not tell its branch. */
+    private void union(Schema union) {
+        Schema branch = choice(union.getTypes(), "union");
+        int mark = out.mark();
+        value(branch);
+        if (mayBeAmbiguous(union, branch)) {
+            if (encoder == null) {
+                encoder = new JsonToAvro(in.limit() * 10L);
+            }
+            if (encoder.needsName(union, branch, out.since(mark))) {
+                out.wrap(mark, branch.getFullName());
+            }
+        }
+    }
+
+    /** Returns false for the common unions, whose values need no trial. */
+    private static boolean mayBeAmbiguous(Schema union, Schema branch) {
+        Schema.Type type = branch.getType();
+        if (type == Schema.Type.NULL || type == Schema.Type.BOOLEAN || type == Schema.Type.ARRAY) {
+            return false;
+        }
+        for (Schema other : union.getTypes()) {
+            boolean isRival =
+                    switch (other.getType()) {
+                        case NULL -> false;
+                        case RECORD ->
+                            type == Schema.Type.MAP || (type == Schema.Type.RECORD && haveSameFields(branch, other));
+                        case ENUM -> true;
+                        default -> type != Schema.Type.STRING && type != Schema.Type.RECORD;
+                    };
+            boolean looksNamed = type == Schema.Type.RECORD
+                    && branch.getFields().size() == 1
+                    && branch.getField(other.getFullName()) != null;
+            if (looksNamed || (isRival && !other.getFullName().equals(branch.getFullName()))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean haveSameFields(Schema one, Schema other) {
+        return one.getFields().size() == other.getFields().size()
+                && one.getFields().stream().allMatch(field -> other.getField(field.name()) != null);
     }
 
     private void integer(Schema schema) {

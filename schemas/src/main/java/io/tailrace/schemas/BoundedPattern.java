@@ -13,7 +13,8 @@ final class BoundedPattern {
     }
 
     static BoundedPattern compile(String expression) {
-        return new BoundedPattern(Pattern.compile(expression));
+        // For a pattern that starts with a literal, Java builds a search table in quadratic time.
+        return new BoundedPattern(Pattern.compile(expression.length() > 200 ? "(?:)" + expression : expression));
     }
 
     /** @throws InvalidDataException if the search exceeds the limit */

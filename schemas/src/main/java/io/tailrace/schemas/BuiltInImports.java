@@ -23,12 +23,26 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The files under {@code google/protobuf}, {@code google/type} and {@code confluent}, which serializers import without a reference. */
 final class BuiltInImports {
 
+    private static final Map<String, Supplier<FileDescriptor>> LIBRARY = Map.ofEntries(
+            Map.entry("google/protobuf/any.proto", AnyProto::getDescriptor),
+            Map.entry("google/protobuf/api.proto", ApiProto::getDescriptor),
+            Map.entry("google/protobuf/descriptor.proto", DescriptorProtos::getDescriptor),
+            Map.entry("google/protobuf/duration.proto", DurationProto::getDescriptor),
+            Map.entry("google/protobuf/empty.proto", EmptyProto::getDescriptor),
+            Map.entry("google/protobuf/field_mask.proto", FieldMaskProto::getDescriptor),
+            Map.entry("google/protobuf/source_context.proto", SourceContextProto::getDescriptor),
+            Map.entry("google/protobuf/struct.proto", StructProto::getDescriptor),
+            Map.entry("google/protobuf/timestamp.proto", TimestampProto::getDescriptor),
+            Map.entry("google/protobuf/type.proto", TypeProto::getDescriptor),
+            Map.entry("google/protobuf/wrappers.proto", WrappersProto::getDescriptor));
     private static final Map<String, String> TEXTS = texts();
     private static final Map<String, FileDescriptor> LINKED = new ConcurrentHashMap<>();
 
@@ -48,24 +62,21 @@ final class BuiltInImports {
         return message.getFile().equals(LINKED.get(message.getFile().getName())) ? message.getFullName() : "";
     }
 
+    static Stream<FileDescriptor> all() {
+        return Stream.concat(LIBRARY.keySet().stream(), TEXTS.keySet().stream())
+                .sorted()
+                .map(path -> Objects.requireNonNull(find(path)));
+    }
+
     private static @Nullable FileDescriptor load(String path) {
-        return switch (path) {
-            case "google/protobuf/any.proto" -> AnyProto.getDescriptor();
-            case "google/protobuf/api.proto" -> ApiProto.getDescriptor();
-            case "google/protobuf/descriptor.proto" -> DescriptorProtos.getDescriptor();
-            case "google/protobuf/duration.proto" -> DurationProto.getDescriptor();
-            case "google/protobuf/empty.proto" -> EmptyProto.getDescriptor();
-            case "google/protobuf/field_mask.proto" -> FieldMaskProto.getDescriptor();
-            case "google/protobuf/source_context.proto" -> SourceContextProto.getDescriptor();
-            case "google/protobuf/struct.proto" -> StructProto.getDescriptor();
-            case "google/protobuf/timestamp.proto" -> TimestampProto.getDescriptor();
-            case "google/protobuf/type.proto" -> TypeProto.getDescriptor();
-            case "google/protobuf/wrappers.proto" -> WrappersProto.getDescriptor();
-            default ->
-                TEXTS.containsKey(path)
-                        ? new ProtoLinker(Map.of()).link(ProtoReader.read(path, TEXTS.get(path)))
-                        : null;
-        };
+        Supplier<FileDescriptor> compiled = LIBRARY.get(path);
+        if (compiled != null) {
+            return compiled.get();
+        }
+        String text = TEXTS.get(path);
+        return text == null
+                ? null
+                : new ProtoLinker(Map.of(), true, ParseBudget.unlimited()).link(ProtoReader.read(path, text, false));
     }
 
     private static Map<String, String> texts() {

@@ -2,7 +2,7 @@
 package io.tailrace.schemas;
 
 /** A text is not a valid schema. The message names the place. */
-public final class InvalidSchemaException extends IllegalArgumentException {
+public sealed class InvalidSchemaException extends IllegalArgumentException permits SchemaTooLargeException {
 
     public InvalidSchemaException(String message) {
         super(message);

@@ -34,20 +34,26 @@ final class JsonDocuments {
      */
     record Scope(URI base, JsonNode resource, int draft) {}
 
+    private final ParseBudget budget;
     private final JsonNode root;
     private final Map<String, JsonNode> byName = new HashMap<>();
     private final Map<URI, JsonNode> byUri = new HashMap<>();
     private final IdentityHashMap<JsonNode, Scope> scopes = new IdentityHashMap<>();
     private final IdentityHashMap<JsonNode, Map<String, JsonNode>> anchors = new IdentityHashMap<>();
 
-    JsonDocuments(JsonNode root, Map<String, String> references) {
-        this.root = root;
+    JsonDocuments(String rootText, Map<String, String> references, ParseBudget budget) {
+        budget.spend(ParseBudget.ofJson(rootText)
+                + references.values().stream().mapToLong(ParseBudget::ofJson).sum());
+        this.budget = budget;
+        this.root = JsonText.readSchema(rootText);
         add(root, NO_BASE);
         references.forEach((name, text) -> {
             try {
                 JsonNode document = JsonText.readSchema(text);
                 byName.put(withoutFragment(name), document);
                 add(document, resolve(NO_BASE, name));
+            } catch (SchemaTooLargeException e) {
+                throw e;
             } catch (InvalidSchemaException e) {
                 throw new InvalidSchemaException("reference '" + name + "': " + e.getMessage(), e);
             }
@@ -78,7 +84,9 @@ final class JsonDocuments {
             return;
         }
         Scope scope = holdsNames ? outer : enter(node, outer);
-        scopes.put(node, scope);
+        if (!node.isEmpty()) {
+            scopes.put(node, scope);
+        }
         for (Map.Entry<String, JsonNode> member : node.properties()) {
             if (holdsNames || !VALUES.contains(member.getKey())) {
                 index(member.getValue(), scope, !holdsNames && NAMED_SCHEMAS.contains(member.getKey()));
@@ -91,6 +99,7 @@ final class JsonDocuments {
         String id = schema.path(outer.draft() == 4 ? "id" : "$id").asText("");
         Scope scope = outer;
         if (!withoutFragment(id).isEmpty()) {
+            budget.spend(4L * outer.base().toString().length());
             scope = new Scope(resolve(outer.base(), id), schema, outer.draft());
             byUri.putIfAbsent(scope.base(), schema);
         }

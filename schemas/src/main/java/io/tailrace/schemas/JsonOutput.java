@@ -112,6 +112,21 @@ final class JsonOutput {
         }
     }
 
+    /** Returns the position at which the next value will start. */
+    int mark() {
+        return text.length() + (needsComma ? 1 : 0);
+    }
+
+    String since(int mark) {
+        return text.substring(mark);
+    }
+
+    /** Turns the last value, which starts at the mark, into an object with one member. */
+    void wrap(int mark, String name) {
+        text.insert(mark, "{\"" + new String(JsonStringEncoder.getInstance().quoteAsString(name)) + "\":")
+                .append('}');
+    }
+
     String finish() {
         reserve(0);
         return text.toString();

@@ -11,17 +11,23 @@ import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
  * A JSON Schema in one dialect, draft 2020-12, without annotations and ids. The validator and the comparison both read this form.
  *
  * @param targets the schemas that {@code $ref} can name: each has the form {@code #/x-targets/N}. The first is the root.
+ * @param withDefault for each value of {@code properties}, by identity, the names whose schema has a {@code default}
  */
-record JsonRules(ArrayNode targets) {
+record JsonRules(ArrayNode targets, Map<JsonNode, Set<String>> withDefault) {
 
     static final String TARGETS = "x-targets";
     static final String REF_PREFIX = "#/" + TARGETS + "/";
+
+    boolean hasDefault(JsonNode schema, String property) {
+        return withDefault.getOrDefault(schema.path("properties"), Set.of()).contains(property);
+    }
 
     JsonNode root() {
         return targets.get(0);

@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A JSON Schema of draft 4, 6, 7, 2019-09 or 2020-12. Without {@code $schema}, it is of draft 7. */
@@ -35,9 +36,9 @@ final class JsonSchema implements ParsedSchema {
         this.rules = rules;
     }
 
-    static ParsedSchema parse(String text, Map<String, String> references, boolean validate) {
-        JsonNode document = JsonText.readSchema(text);
-        return new JsonSchema(document, JsonTranslator.translate(new JsonDocuments(document, references), validate));
+    static ParsedSchema parse(String text, Map<String, String> references, boolean validate, ParseBudget budget) {
+        JsonDocuments documents = new JsonDocuments(text, references, budget);
+        return new JsonSchema(documents.root(), JsonTranslator.translate(documents, validate, budget));
     }
 
     @Override
@@ -52,7 +53,7 @@ final class JsonSchema implements ParsedSchema {
 
     @Override
     public String normalizedText() {
-        return JsonText.sorted(JsonText.readSchema(text)).toString();
+        return JsonText.sort(JsonText.readSchema(text)).toString();
     }
 
     @Override
@@ -61,11 +62,25 @@ final class JsonSchema implements ParsedSchema {
     }
 
     @Override
-    public List<String> problemsReading(ParsedSchema writer, boolean lenient) {
-        return writer instanceof JsonSchema json
-                ? SchemaComparison.run(
-                        comparison -> new JsonComparison(comparison, rules, json.rules, lenient).compare())
-                : SchemaComparison.ofTypes(this, writer);
+    public Set<String> fieldNames() {
+        return JsonRules.declared(rules.flatten(List.of(rules.root())));
+    }
+
+    /** A change that Confluent's rules reject is still compatible if there is a proof. */
+    @Override
+    public List<String> problemsReading(ParsedSchema writer, CompatibilityCheck check) {
+        if (!(writer instanceof JsonSchema json)) {
+            return SchemaComparison.ofTypes(this, writer);
+        }
+        boolean lenient = check.isLenient();
+        if (!check.needsProof()
+                && SchemaComparison.run(check, comparison -> new JsonEvolution(comparison, rules, json.rules, lenient)
+                                .compare())
+                        .isEmpty()) {
+            return List.of();
+        }
+        return SchemaComparison.run(
+                check, comparison -> new JsonComparison(comparison, rules, json.rules, lenient).compare());
     }
 
     /** Checks only the syntax: serializers need not validate, and their records must stay readable. */

@@ -3,15 +3,18 @@ package io.tailrace.schemas;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Base64;
@@ -19,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** Reads JSON without losing digits, and converts its values to what a field of a schema needs. */
 final class JsonText {
@@ -31,6 +35,7 @@ final class JsonText {
 
     private static final int MAX_SCHEMA_DEPTH = 300;
     private static final int MAX_QUOTED = 60;
+    private static final Pattern NEGATIVE_ZERO = Pattern.compile("-0(\\.0+)?([eE][-+]?\\d+)?");
 
     private static final ObjectMapper DATA = mapper(MAX_DEPTH);
     private static final ObjectMapper SCHEMAS = mapper(MAX_SCHEMA_DEPTH);
@@ -57,9 +62,9 @@ final class JsonText {
     }
 
     private static JsonNode read(ObjectMapper mapper, String json, Function<String, RuntimeException> failure) {
-        try {
-            JsonNode tree = mapper.readTree(json);
-            if (tree.isMissingNode()) {
+        try (JsonParser parser = mapper.createParser(json)) {
+            JsonNode tree = mapper.readTree(mapper == DATA ? new SignedZeros(parser) : parser);
+            if (tree == null) {
                 throw failure.apply("invalid JSON: the text is empty");
             }
             return tree;
@@ -67,6 +72,22 @@ final class JsonText {
             throw failure.apply(describe(e));
         } catch (NumberFormatException e) {
             throw failure.apply("invalid JSON: a number is out of range");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A BigDecimal has no negative zero. Jackson keeps a number as a double if the parser reports it as not finite. */
+    private static final class SignedZeros extends JsonParserDelegate {
+
+        SignedZeros(JsonParser parser) {
+            super(parser);
+        }
+
+        @Override
+        public boolean isNaN() throws IOException {
+            return getTextCharacters()[getTextOffset()] == '-'
+                    && NEGATIVE_ZERO.matcher(getText()).matches();
         }
     }
 
@@ -78,17 +99,13 @@ final class JsonText {
         return "invalid JSON" + place + ": " + reason;
     }
 
-    /** A copy with the keys of all objects in alphabetical order. */
-    static JsonNode sorted(JsonNode node) {
-        if (node.isArray()) {
-            ArrayNode copy = JsonNodeFactory.instance.arrayNode();
-            node.forEach(item -> copy.add(sorted(item)));
-            return copy;
-        }
-        if (node.isObject()) {
+    /** Sorts the keys of all objects alphabetically, in place, and returns the node. */
+    static JsonNode sort(JsonNode node) {
+        node.forEach(JsonText::sort);
+        if (node instanceof ObjectNode object && object.size() > 1) {
             Map<String, JsonNode> fields = new TreeMap<>();
-            node.properties().forEach(field -> fields.put(field.getKey(), sorted(field.getValue())));
-            return JsonNodeFactory.instance.objectNode().setAll(fields);
+            object.properties().forEach(field -> fields.put(field.getKey(), field.getValue()));
+            object.removeAll().setAll(fields);
         }
         return node;
     }
@@ -128,6 +145,11 @@ final class JsonText {
     static double floating(JsonNode value, boolean single) {
         if (value.isTextual() && List.of("NaN", "Infinity", "-Infinity").contains(value.textValue())) {
             return Double.parseDouble(value.textValue());
+        }
+        if (value.isDouble()
+                || (value.isTextual()
+                        && NEGATIVE_ZERO.matcher(value.textValue()).matches())) {
+            return Double.parseDouble(value.asText());
         }
         BigDecimal exact = decimal(value, "a number");
         double number = single ? exact.floatValue() : exact.doubleValue();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -36,12 +38,19 @@ final class JsonToAvro {
     /** In a schema's default values, bytes are ISO 8859-1 strings, and logical types have their raw form. */
     private boolean inDefault;
 
-    private JsonToAvro(long steps) {
-        stepsLeft = steps;
+    /** The results of trials, by branch and value. Without them, nested unions would take exponential time. */
+    private final Map<Schema, Map<JsonNode, Boolean>> trials = new IdentityHashMap<>();
+
+    /** @param jsonLength the size of the input, which the limit of work is in proportion to */
+    JsonToAvro(long jsonLength) {
+        stepsLeft = 100_000 + 20 * jsonLength;
     }
 
     static byte[] encode(Schema schema, JsonNode json, int jsonLength) {
-        JsonToAvro encoder = new JsonToAvro(100_000 + 20L * jsonLength);
+        JsonToAvro encoder = new JsonToAvro(jsonLength);
+        if (schema.getType() == Schema.Type.BYTES) {
+            return encoder.binary(schema, json); // without a length, as Confluent's serializers write it
+        }
         encoder.value(schema, json);
         return encoder.out.toByteArray();
     }
@@ -204,11 +213,13 @@ final class JsonToAvro {
                 .boxed()
                 .sorted(Comparator.comparingInt(i -> -rank(branches.get(i), json)))
                 .forEach(i -> attempts.add(Map.entry(i, json)));
-        Integer named = json.isObject() && json.size() == 1
-                ? schema.getIndexNamed(json.fieldNames().next())
-                : null;
+        Integer named = namedBranch(schema, json);
         if (named != null) {
-            attempts.add(Map.entry(named, json.elements().next()));
+            boolean comesFirst = attempts.stream().anyMatch(plain -> mayHoldMember(branches.get(plain.getKey()), json))
+                    && isDecodedForm(schema, json);
+            attempts.add(
+                    comesFirst ? 0 : attempts.size(),
+                    Map.entry(named, json.elements().next()));
         }
         InvalidDataException first = null;
         int start = out.size();
@@ -230,6 +241,89 @@ final class JsonToAvro {
         }
         String names = branches.stream().map(Schema::getName).collect(Collectors.joining(" or "));
         throw JsonText.mismatch(JsonText.shortened(names), json);
+    }
+
+    private static @Nullable Integer namedBranch(Schema union, JsonNode json) {
+        return json.isObject() && json.size() == 1
+                ? union.getIndexNamed(json.fieldNames().next())
+                : null;
+    }
+
+    private static boolean mayHoldMember(Schema branch, JsonNode json) {
+        return branch.getType() == Schema.Type.MAP
+                || branch.getField(json.fieldNames().next()) != null;
+    }
+
+    /** Returns true if the decoder writes this {@code {"branch": value}}. It then selects that branch, even if a map or record could hold it. */
+    private boolean isDecodedForm(Schema union, JsonNode json) {
+        Integer named = namedBranch(union, json);
+        if (named == null || inDefault) {
+            return false;
+        }
+        Schema branch = union.getTypes().get(named);
+        JsonNode inner = json.elements().next();
+        return needsName(union, branch, inner) && accepts(branch, inner);
+    }
+
+    /** Returns true if a decoded value must name its branch. That is always safe, so it is also the result at the limit of work. */
+    boolean needsName(Schema union, Schema branch, String json) {
+        stepsLeft -= json.length() / 16;
+        try {
+            return stepsLeft < 0 || needsName(union, branch, JsonText.readData(json));
+        } catch (InvalidDataException tooComplex) {
+            return true;
+        } finally {
+            trials.clear();
+        }
+    }
+
+    private boolean needsName(Schema union, Schema branch, JsonNode json) {
+        // JavaScript writes 5.0 as 5.
+        boolean isWhole = json.isFloatingPointNumber() && json.canConvertToLong() && json.canConvertToExactIntegral();
+        return hasRival(union, branch, json)
+                || (isWhole && hasRival(union, branch, LongNode.valueOf(json.longValue())))
+                || isDecodedForm(union, json);
+    }
+
+    /** Returns true if another branch accepts the value, and suits it at least as well. */
+    private boolean hasRival(Schema union, Schema branch, JsonNode json) {
+        int own = Math.max(1, rank(branch, json));
+        boolean isBefore = true;
+        stepsLeft -= union.getTypes().size() / 8;
+        for (Schema other : union.getTypes()) {
+            if (other.getFullName().equals(branch.getFullName())) {
+                isBefore = false;
+                continue;
+            }
+            // Of two equal records both are named, so that readers can tell them apart.
+            boolean winsTies = isBefore || other.getType() == Schema.Type.RECORD;
+            if (rank(other, json) >= (winsTies ? own : own + 1) && accepts(other, json)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean accepts(Schema branch, JsonNode json) {
+        Map<JsonNode, Boolean> known = trials.computeIfAbsent(branch, any -> new IdentityHashMap<>(4));
+        Boolean earlier = known.get(json);
+        if (earlier != null) {
+            return earlier;
+        }
+        int start = out.size();
+        boolean accepts = true;
+        try {
+            value(branch, json);
+        } catch (InvalidDataException e) {
+            if (stepsLeft < 0) {
+                throw e;
+            }
+            accepts = false;
+        } finally {
+            out.truncate(start);
+        }
+        known.put(json, accepts);
+        return accepts;
     }
 
     /** How well a branch suits a value: 0 if not at all. Branches that keep the value as it is come first. */

@@ -2,12 +2,14 @@
 package io.tailrace.schemas;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
@@ -15,17 +17,28 @@ import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Converts JSON to a Protobuf message. A field may have the name of the schema or its JSON name. */
 final class JsonToProtobuf {
 
     private final ProtobufBudget budget = new ProtobufBudget(ParsedSchema.MAX_JSON_LENGTH);
 
-    private JsonToProtobuf() {}
+    private final FileDescriptor file;
+
+    /** The messages that an {@code Any} may hold, by full name. Filled on first use. */
+    private final Map<String, Descriptor> packable = new HashMap<>();
+
+    private JsonToProtobuf(FileDescriptor file) {
+        this.file = file;
+    }
 
     static byte[] encode(Descriptor type, JsonNode json) {
-        return new JsonToProtobuf().message(type, json).toByteArray();
+        return new JsonToProtobuf(type.getFile()).message(type, json).toByteArray();
     }
 
     private Message message(Descriptor type, JsonNode json) {
@@ -36,6 +49,8 @@ final class JsonToProtobuf {
             case "google.protobuf.Value" -> withField(type, kindOfValue(json), json);
             case "google.protobuf.Timestamp" -> json.isObject() ? object(type, json) : timestamp(type, json);
             case "google.protobuf.Duration" -> json.isObject() ? object(type, json) : duration(type, json);
+            case "google.protobuf.FieldMask" -> json.isTextual() ? fieldMask(type, json) : object(type, json);
+            case "google.protobuf.Any" -> json.has("@type") ? any(type, (ObjectNode) json) : object(type, json);
             case "confluent.type.Decimal" -> json.isObject() ? object(type, json) : decimal(type, json);
             default ->
                 ProtobufToJson.WRAPPERS.contains(builtIn) && !json.isObject()
@@ -73,6 +88,44 @@ final class JsonToProtobuf {
                 type,
                 seconds.longValue(),
                 seconds.remainder(BigDecimal.ONE).movePointRight(9).intValue());
+    }
+
+    /** Converts {@code "a.bC,d"} to the paths {@code a.b_c} and {@code d}. */
+    private static Message fieldMask(Descriptor type, JsonNode json) {
+        return of(
+                type,
+                Arrays.stream(json.textValue().split(",", -1))
+                        .filter(path -> !path.isEmpty())
+                        .map(path -> path.replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT))
+                        .toList());
+    }
+
+    /** A type with a JSON form of its own is under {@code value}. The fields of any other stand beside {@code @type}. */
+    private Message any(Descriptor type, ObjectNode json) {
+        String url = JsonText.string(json.remove("@type"));
+        Descriptor packed = packable(url.substring(url.lastIndexOf('/') + 1));
+        boolean hasOwnForm = !BuiltInImports.nameOf(packed).isEmpty()
+                && json.size() == 1
+                && json.has("value")
+                && packed.getFile().getPackage().equals("google.protobuf");
+        return of(
+                type,
+                url,
+                message(packed, hasOwnForm ? json.get("value") : json).toByteString());
+    }
+
+    private Descriptor packable(String fullName) {
+        if (packable.isEmpty()) {
+            Stream.concat(ProtoLinker.withImports(file).stream(), BuiltInImports.all())
+                    .flatMap(known -> ProtoLinker.messages(known).stream())
+                    .forEach(message -> packable.putIfAbsent(message.getFullName(), message));
+        }
+        Descriptor found = packable.get(fullName);
+        if (found == null) {
+            throw new InvalidDataException("the schema and its imports have no message '" + JsonText.shortened(fullName)
+                    + "'; send type_url, and value in base64");
+        }
+        return found;
     }
 
     private static Message decimal(Descriptor type, JsonNode json) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,21 +33,28 @@ final class JsonTranslator {
     private static final List<String> IN_PLACE =
             List.of("$ref", "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "dependentSchemas");
 
+    private static final long BYTES_PER_SCHEMA = 160;
+    private static final long BYTES_PER_KEYWORD = 40;
+    private static final int MAX_PLACE_CHARS = 500;
+
     private final JsonDocuments documents;
     private final boolean validate;
     private final IdentityHashMap<JsonNode, Integer> numbers = new IdentityHashMap<>();
     private final List<Map.Entry<String, JsonNode>> targets = new ArrayList<>();
+    private final Map<JsonNode, Set<String>> withDefault = new IdentityHashMap<>();
+    private final ParseBudget budget;
     private int translated;
 
-    private JsonTranslator(JsonDocuments documents, boolean validate) {
+    private JsonTranslator(JsonDocuments documents, boolean validate, ParseBudget budget) {
+        this.budget = budget;
         this.documents = documents;
         this.validate = validate;
     }
 
     /** @param validate false to ignore malformed keywords */
-    static JsonRules translate(JsonDocuments documents, boolean validate) {
-        JsonTranslator translator = new JsonTranslator(documents, validate);
-        JsonRules rules = new JsonRules(JsonNodeFactory.instance.arrayNode());
+    static JsonRules translate(JsonDocuments documents, boolean validate, ParseBudget budget) {
+        JsonTranslator translator = new JsonTranslator(documents, validate, budget);
+        JsonRules rules = new JsonRules(JsonNodeFactory.instance.arrayNode(), translator.withDefault);
         translator.number("#", documents.root());
         for (int i = 0; i < translator.targets.size(); i++) {
             Map.Entry<String, JsonNode> target = translator.targets.get(i);
@@ -72,8 +80,9 @@ final class JsonTranslator {
         }
         require(source.isObject(), place, "a schema: an object, true or false");
         if (++translated > SchemaComparison.MAX_STEPS / 4) {
-            throw new InvalidSchemaException("the schema has too many parts");
+            throw new SchemaTooLargeException("the schema has too many parts");
         }
+        budget.spend(BYTES_PER_SCHEMA + BYTES_PER_KEYWORD * source.size());
         int draft = documents.scope(source).draft();
         ObjectNode rules = JsonNodeFactory.instance.objectNode();
         for (Map.Entry<String, JsonNode> member : source.properties()) {
@@ -82,10 +91,10 @@ final class JsonTranslator {
                     draft < 2019 && (SINCE_2019.contains(keyword) || (source.has("$ref") && !keyword.equals("$ref")));
             try {
                 if (!isIgnored) {
-                    keyword(source, draft, keyword, place + "/" + keyword, rules);
+                    keyword(source, draft, keyword, child(place, keyword), rules);
                 }
             } catch (InvalidSchemaException e) {
-                if (validate) {
+                if (validate || e instanceof SchemaTooLargeException) {
                     throw e;
                 }
             }
@@ -197,7 +206,7 @@ final class JsonTranslator {
         require(value.isObject(), place, "an object");
         for (Map.Entry<String, JsonNode> member : value.properties()) {
             String name = keyword.equals("patternProperties") ? pattern(member.getKey(), place) : member.getKey();
-            String inner = place + "/" + name;
+            String inner = child(place, name);
             if (keyword.equals("dependentRequired")
                     || (keyword.equals("dependencies") && member.getValue().isArray())) {
                 JsonNode names = names(member.getValue(), inner);
@@ -206,8 +215,26 @@ final class JsonTranslator {
                 JsonNode schema = schema(member.getValue(), inner);
                 rules.withObjectProperty(keyword.equals("dependencies") ? "dependentSchemas" : keyword)
                         .set(name, schema);
+                if (keyword.equals("properties") && hasDefault(member.getValue())) {
+                    withDefault
+                            .computeIfAbsent(rules.get(keyword), any -> new HashSet<>())
+                            .add(name);
+                }
             }
         }
+    }
+
+    private boolean hasDefault(JsonNode schema) {
+        JsonNode target = schema.path("$ref").isTextual()
+                ? documents.target(schema, schema.get("$ref").textValue())
+                : null;
+        return schema.has("default") || (target != null && target.has("default"));
+    }
+
+    /** Keeps the end of a long path, which would otherwise be copied for each part below it. */
+    private static String child(String place, String name) {
+        String path = place + "/" + name;
+        return path.length() > MAX_PLACE_CHARS ? "..." + path.substring(path.length() - MAX_PLACE_CHARS) : path;
     }
 
     private ArrayNode schemas(JsonNode value, String place) {

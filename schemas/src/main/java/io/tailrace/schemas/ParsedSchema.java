@@ -3,6 +3,7 @@ package io.tailrace.schemas;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,34 @@ public interface ParsedSchema {
 
     /** Like {@link #text}, but independent of orders and spellings that have no meaning. */
     String normalizedText();
+
+    /**
+     * Returns a text that is equal for two schemas if they are the same schema. It is itself a valid text of the schema.
+     *
+     * @param normalize whether to start from {@link #normalizedText} or from {@link #text}
+     * @param renumber true to write all of Protobuf's map entry types and groups as fields, even if that changes message indexes
+     */
+    default String identity(boolean normalize, boolean renumber) {
+        return normalize ? normalizedText() : text();
+    }
+
+    /**
+     * Returns true for a Protobuf text that an earlier release has stored, and in which a map precedes a nested message. The message indexes of
+     * its records count the map's entry type, although the text does not show it.
+     */
+    default boolean hasLegacyIndexes() {
+        return false;
+    }
+
+    /** Like {@link #serializedText}, for readers that skip map entry types: an empty message takes the index of each. */
+    default String paddedSerializedText() {
+        return serializedText();
+    }
+
+    /** Returns the names of the top-level fields or properties. */
+    default Set<String> fieldNames() {
+        return Set.of();
+    }
 
     /** Like {@link #normalizedText}, but Avro's referenced types are defined in place, as Java's serializers send them. */
     default String inlinedText() {
@@ -60,10 +89,14 @@ public interface ParsedSchema {
     /**
      * The reasons why this schema cannot read all data of {@code writer}. A comparison that exceeds its work limit reports that as a reason.
      *
-     * @param lenient whether JSON properties may be added and removed, whatever {@code additionalProperties} says
      * @return an empty list if the schemas are compatible
      */
-    List<String> problemsReading(ParsedSchema writer, boolean lenient);
+    List<String> problemsReading(ParsedSchema writer, CompatibilityCheck check);
+
+    /** Compares with a {@link CompatibilityCheck} that needs a proof. */
+    default List<String> problemsReading(ParsedSchema writer, boolean lenient) {
+        return problemsReading(writer, new CompatibilityCheck(lenient, true));
+    }
 
     /**
      * Decodes a payload without its frame. The buffer's position does not change.

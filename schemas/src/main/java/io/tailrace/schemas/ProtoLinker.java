@@ -20,36 +20,56 @@ import java.util.Base64;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Resolves the imports, type names and options of a {@code .proto} file. */
 final class ProtoLinker {
 
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
 
+    /** Two bytes of a descriptor can be a message. */
+    private static final int HEAP_PER_DESCRIPTOR_BYTE = 40;
+
     private final Map<String, String> references;
-    private final Map<String, FileDescriptor> linked = new HashMap<>();
+    private final boolean isStrict;
+    private final ParseBudget budget;
+    private final Map<FileDescriptor, List<FieldDescriptor>> declaredExtensions = new HashMap<>();
+    private final Map<String, FileDescriptor> linked = new LinkedHashMap<>();
+
+    /** The imports that are being linked. */
     private final Set<String> started = new HashSet<>();
 
-    ProtoLinker(Map<String, String> references) {
+    /** @param isStrict false to accept, as Confluent's registry does, imports that are missing and types that are not imported */
+    ProtoLinker(Map<String, String> references, boolean isStrict, ParseBudget budget) {
         this.references = references;
+        this.isStrict = isStrict;
+        this.budget = budget;
     }
 
-    /** Reads a text or a base64 descriptor. The descriptor becomes a text first, so that both forms have the same identity. */
-    FileDescriptorProto read(String name, String text) {
+    /** Reads a text or a base64 descriptor. The descriptor becomes a text first, which is the form that is stored. */
+    FileDescriptorProto read(String name, String text, boolean inSourceOrder) {
         String stripped = text.replace("\uFEFF", "").strip();
         if (stripped.isEmpty()) {
             throw new InvalidSchemaException("the schema is empty");
         }
-        return ProtoReader.read(name, BASE64.matcher(stripped).matches() ? textOf(name, stripped) : text);
+        String source = BASE64.matcher(stripped).matches()
+                ? textOf(name, stripped)
+                : text.substring(text.startsWith("\uFEFF") ? 1 : 0);
+        budget.spend(ParseBudget.ofProto(source));
+        return ProtoReader.read(name, source, inSourceOrder);
     }
 
     private String textOf(String name, String base64) {
+        budget.spend(HEAP_PER_DESCRIPTOR_BYTE * (base64.length() * 3L / 4));
         byte[] bytes;
         FileDescriptorProto plain;
         try {
@@ -58,13 +78,20 @@ final class ProtoLinker {
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new InvalidSchemaException("the schema is neither a .proto file nor a base64 FileDescriptorProto", e);
         }
-        if (plain.hasEdition()) {
-            throw new InvalidSchemaException("Protobuf editions are not supported; use proto2 or proto3");
-        }
+        // The imports for options of edition 2024 become ordinary ones.
+        FileDescriptorProto imports = FileDescriptorProto.newBuilder()
+                .addAllDependency(plain.getOptionDependencyList())
+                .build();
         try {
-            ExtensionRegistry extensions =
-                    extensions(build(plain.toBuilder().setName(name).build()));
-            return ProtoPrinter.print(FileDescriptorProto.parseFrom(bytes, extensions), false);
+            ExtensionRegistry extensions = extensions(build(plain.toBuilder()
+                    .mergeFrom(imports)
+                    .clearOptionDependency()
+                    .setName(name)
+                    .build()));
+            FileDescriptorProto file = FileDescriptorProto.parseFrom(bytes, extensions).toBuilder()
+                    .mergeFrom(imports)
+                    .build();
+            return ProtoPrinter.print(file, ProtoPrinter.Style.DESCRIPTOR, false);
         } catch (InvalidProtocolBufferException e) {
             throw new InvalidSchemaException("an option does not match its declaration: " + e.getMessage(), e);
         }
@@ -94,7 +121,7 @@ final class ProtoLinker {
         }));
     }
 
-    private static FieldDescriptorProto withFullNames(FieldDescriptorProto written, FieldDescriptor resolved) {
+    private FieldDescriptorProto withFullNames(FieldDescriptorProto written, FieldDescriptor resolved) {
         FieldDescriptorProto.Builder field =
                 written.toBuilder().setType(resolved.getType().toProto()).setJsonName(resolved.getJsonName());
         if (field.hasTypeName()) {
@@ -104,6 +131,7 @@ final class ProtoLinker {
         if (field.hasExtendee()) {
             field.setExtendee("." + resolved.getContainingType().getFullName());
         }
+        budget.spend(2L * (field.getTypeName().length() + field.getExtendee().length()));
         return field.buildPartial();
     }
 
@@ -132,16 +160,89 @@ final class ProtoLinker {
     }
 
     private FileDescriptor build(FileDescriptorProto file) {
-        FileDescriptor[] imports =
-                file.getDependencyList().stream().map(this::imported).toArray(FileDescriptor[]::new);
+        Set<String> mentioned = new HashSet<>();
+        rewrite(file, (part, fullName) -> {
+            budget.spend(fullName.length());
+            typeNames(part).forEach(name -> mentioned.addAll(List.of(name.split("\\.", -1))));
+            return part;
+        });
+        Map<String, FileDescriptor> imports = new LinkedHashMap<>();
+        List<String> missing = new ArrayList<>();
+        for (String path : file.getDependencyList()) {
+            FileDescriptor found = imported(path);
+            if (found != null) {
+                imports.put(path, found);
+            } else if (isStrict) {
+                throw new InvalidSchemaException(notReferenced(path));
+            } else {
+                missing.add(path);
+            }
+        }
         try {
-            return FileDescriptor.buildFrom(file, imports);
+            try {
+                return build(file, imports);
+            } catch (DescriptorValidationException e) {
+                if (isStrict || !addImplicitImports(imports, mentioned)) {
+                    throw e;
+                }
+                return build(file, imports);
+            }
         } catch (DescriptorValidationException e) {
-            throw new InvalidSchemaException(e.getProblemSymbolName() + ": " + e.getDescription(), e);
+            throw new InvalidSchemaException(
+                    e.getProblemSymbolName() + ": " + e.getDescription()
+                            + (missing.isEmpty() ? "" : "; " + notReferenced(missing.getFirst())),
+                    e);
         }
     }
 
-    private FileDescriptor imported(String path) {
+    private static List<String> typeNames(Message part) {
+        return switch (part) {
+            case FieldDescriptorProto field -> List.of(field.getTypeName(), field.getExtendee());
+            case MethodDescriptorProto method -> List.of(method.getInputType(), method.getOutputType());
+            default -> List.of();
+        };
+    }
+
+    private static String notReferenced(String path) {
+        return "the import '" + path + "' is not among the schema's references";
+    }
+
+    /** Builds the file with exactly these imports, so that clients can load its descriptor. */
+    private static FileDescriptor build(FileDescriptorProto file, Map<String, FileDescriptor> imports)
+            throws DescriptorValidationException {
+        Set<String> exported =
+                file.getPublicDependencyList().stream().map(file::getDependency).collect(Collectors.toSet());
+        Set<String> weak =
+                file.getWeakDependencyList().stream().map(file::getDependency).collect(Collectors.toSet());
+        FileDescriptorProto.Builder copy =
+                file.toBuilder().clearDependency().clearPublicDependency().clearWeakDependency();
+        for (String path : imports.keySet()) {
+            if (exported.contains(path)) {
+                copy.addPublicDependency(copy.getDependencyCount());
+            } else if (weak.contains(path)) {
+                copy.addWeakDependency(copy.getDependencyCount());
+            }
+            copy.addDependency(path);
+        }
+        return FileDescriptor.buildFrom(copy.buildPartial(), imports.values().toArray(FileDescriptor[]::new));
+    }
+
+    /** Adds the references and built-in files that define a type with a mentioned name. Returns false if there are none. */
+    private boolean addImplicitImports(Map<String, FileDescriptor> imports, Set<String> mentioned) {
+        if (started.isEmpty()) {
+            references.keySet().forEach(this::imported);
+        }
+        int before = imports.size();
+        Stream.concat(linked.values().stream(), BuiltInImports.all())
+                .filter(file -> Stream.<GenericDescriptor>concat(
+                                file.getMessageTypes().stream(), file.getEnumTypes().stream())
+                        .anyMatch(type -> mentioned.contains(type.getName())))
+                .forEach(file -> imports.putIfAbsent(file.getName(), file));
+        return imports.size() > before;
+    }
+
+    /** Returns null for a file that is neither a reference nor built in. */
+    private @Nullable FileDescriptor imported(String path) {
         FileDescriptor file = linked.get(path);
         if (file != null) {
             return file;
@@ -151,12 +252,13 @@ final class ProtoLinker {
         file = text == null || path.startsWith("google/protobuf/") ? BuiltInImports.find(path) : null;
         if (file == null) {
             if (text == null) {
-                throw new InvalidSchemaException("the import '" + path + "' is not among the schema's references");
+                return null;
             }
             if (!started.add(path)) {
                 throw new InvalidSchemaException("the import '" + path + "' imports itself");
             }
-            file = link(read(path, text));
+            file = link(read(path, text, false));
+            started.remove(path);
             ProtoRules.check(file, false);
         }
         linked.put(path, file);
@@ -164,21 +266,32 @@ final class ProtoLinker {
     }
 
     /** The custom options that a file and its imports declare. */
-    private static ExtensionRegistry extensions(FileDescriptor file) {
+    private ExtensionRegistry extensions(FileDescriptor file) {
         ExtensionRegistry registry = ExtensionRegistry.newInstance();
-        Set<FileDescriptor> seen = new HashSet<>(List.of(file));
-        for (Deque<FileDescriptor> left = new ArrayDeque<>(seen); !left.isEmpty(); ) {
-            FileDescriptor next = left.remove();
-            next.getDependencies().stream().filter(seen::add).forEach(left::add);
-            fields(next).filter(FieldDescriptor::isExtension).forEach(extension -> {
-                if (extension.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                    registry.add(extension, DynamicMessage.getDefaultInstance(extension.getMessageType()));
-                } else {
-                    registry.add(extension);
-                }
-            });
+        for (FileDescriptor next : withImports(file)) {
+            declaredExtensions
+                    .computeIfAbsent(next, any -> fields(next)
+                            .filter(FieldDescriptor::isExtension)
+                            .toList())
+                    .forEach(extension -> {
+                        budget.spend(16);
+                        if (extension.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+                            registry.add(extension, DynamicMessage.getDefaultInstance(extension.getMessageType()));
+                        } else {
+                            registry.add(extension);
+                        }
+                    });
         }
         return registry;
+    }
+
+    /** Returns a file and all that it imports, directly or not. */
+    static Set<FileDescriptor> withImports(FileDescriptor file) {
+        Set<FileDescriptor> seen = new LinkedHashSet<>(List.of(file));
+        for (Deque<FileDescriptor> left = new ArrayDeque<>(seen); !left.isEmpty(); ) {
+            left.remove().getDependencies().stream().filter(seen::add).forEach(left::add);
+        }
+        return seen;
     }
 
     /** All messages of a file, outer ones first. */

@@ -28,10 +28,16 @@ final class ProtoOptions {
     private static final String WRITTEN = "uninterpreted_option";
     private static final Pattern NAME_PART = Pattern.compile("\\(([^)]*)\\)|[^.()]+");
 
+    /** Of one element. Interpreting them takes quadratic time. */
+    private static final int MAX_OPTIONS = 1_000;
+
     private ProtoOptions() {}
 
     /** Adds options as they are written to a file, message, field or other element. */
     static void add(List<OptionElement> written, Message.Builder element) {
+        if (written.size() > MAX_OPTIONS) {
+            throw new SchemaTooLargeException("an element has more than " + MAX_OPTIONS + " options");
+        }
         for (OptionElement option : written) {
             List<String> name = new ArrayList<>(List.of(name(option)));
             OptionElement last = option;

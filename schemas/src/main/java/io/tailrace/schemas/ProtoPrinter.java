@@ -3,141 +3,218 @@ package io.tailrace.schemas;
 
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
+import com.google.protobuf.DescriptorProtos.EnumValueDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Type;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import com.google.protobuf.DescriptorProtos.SymbolVisibility;
 import com.google.protobuf.Message;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Prints a descriptor as a {@code .proto} file. The text decides a schema's identity, so its form must not change between releases. */
+/**
+ * Prints a descriptor as a {@code .proto} file, in the layout of Confluent's registry, because a schema's GUID is the hash of this text.
+ *
+ * <p>Readers count the {@code message} blocks of the text to find a record's type. A map or group is therefore written as a field only if no
+ * block follows its type. Otherwise the type becomes a block too.
+ */
 final class ProtoPrinter {
+
+    /** Marks the field of a group whose type is a block. proto2 has no syntax for that. */
+    static final String GROUP_OPTION = "features.message_encoding = DELIMITED";
 
     private static final int MAX_DEPTH = 40;
 
+    enum Style {
+        /** Keeps the author's choice between {@code map<>} and an entry type. */
+        SOURCE,
+        /** Writes all entry types as blocks, as Confluent's registry stores a descriptor. */
+        DESCRIPTOR,
+        /** Prefers {@code map<>}, and omits the default syntax. */
+        COMPACT,
+        /** Like COMPACT, and sorts all that has no order. */
+        NORMAL
+    }
+
     private final StringBuilder text = new StringBuilder();
-    private final boolean isProto3;
-    private final boolean sorts;
+    private final FileDescriptorProto file;
+    private final Style style;
+    private final boolean renumbers;
     private int depth;
 
-    private ProtoPrinter(boolean isProto3, boolean sorts) {
-        this.isProto3 = isProto3;
-        this.sorts = sorts;
+    private ProtoPrinter(FileDescriptorProto file, Style style, boolean renumbers) {
+        this.file = file;
+        this.style = style;
+        this.renumbers = renumbers;
     }
 
-    /** @param sorts whether imports and options are sorted by name */
-    static String print(FileDescriptorProto file, boolean sorts) {
-        ProtoPrinter printer = new ProtoPrinter(file.getSyntax().equals("proto3"), sorts);
-        printer.file(file);
-        return printer.text.toString();
+    /** @param renumbers true to write maps and groups as fields even if later messages get another index */
+    static String print(FileDescriptorProto file, Style style, boolean renumbers) {
+        ProtoPrinter printer = new ProtoPrinter(file, style, renumbers);
+        printer.file();
+        return printer.text.isEmpty() ? "syntax = \"proto2\";\n" : printer.text.toString();
     }
 
-    private void file(FileDescriptorProto file) {
-        line("syntax = \"" + (isProto3 ? "proto3" : "proto2") + "\";");
+    private void file() {
+        if (file.hasEdition()) {
+            line("edition = \"" + keyword(file.getEdition()) + "\";");
+        } else if (isProto3()
+                || (file.getSyntax().equals("proto2") && (style == Style.SOURCE || style == Style.DESCRIPTOR))) {
+            line("syntax = \"" + file.getSyntax() + "\";");
+        }
         if (!file.getPackage().isEmpty()) {
             line("package " + file.getPackage() + ";");
         }
-        List<String> imports = new ArrayList<>();
-        for (int i = 0; i < file.getDependencyCount(); i++) {
-            String kind = file.getPublicDependencyList().contains(i)
-                    ? "public "
-                    : file.getWeakDependencyList().contains(i) ? "weak " : "";
-            imports.add("import " + kind + ProtoOptions.quoted(file.getDependency(i)) + ";");
-        }
-        paragraph(sorts ? imports.stream().sorted().toList() : imports);
-        paragraph(optionLines(file.getOptions()));
-        text.append('\n');
-        file.getMessageTypeList().forEach(message -> block("message " + message.getName(), () -> body(message)));
-        file.getEnumTypeList().forEach(this::enumeration);
+        section(imports(), this::line);
+        section(optionLines(file.getOptions()), this::line);
+        types(file.getMessageTypeList(), file.getEnumTypeList());
         extensions(file.getExtensionList());
-        file.getServiceList().forEach(this::service);
+        section(file.getServiceList(), this::service);
     }
 
-    /** Maps and groups declare nested types. The other nested messages are printed between them, so that all keep their index. */
+    private boolean isProto3() {
+        return file.getSyntax().equals("proto3");
+    }
+
+    private List<String> imports() {
+        Map<Integer, String> kinds = new HashMap<>();
+        file.getWeakDependencyList().forEach(i -> kinds.put(i, "weak "));
+        file.getPublicDependencyList().forEach(i -> kinds.put(i, "public "));
+        Stream<String> imports = IntStream.range(0, file.getDependencyCount())
+                .mapToObj(
+                        i -> "import " + kinds.getOrDefault(i, "") + ProtoOptions.quoted(file.getDependency(i)) + ";");
+        return (style == Style.NORMAL ? imports.sorted().distinct() : imports).toList();
+    }
+
+    private void types(List<DescriptorProto> messages, List<EnumDescriptorProto> enums) {
+        if (!messages.isEmpty() || !enums.isEmpty()) {
+            separate();
+        }
+        messages.forEach(message ->
+                block(modifier(message.getVisibility()) + "message " + message.getName(), () -> body(message)));
+        enums.forEach(this::enumeration);
+    }
+
+    private static String modifier(SymbolVisibility visibility) {
+        return visibility == SymbolVisibility.VISIBILITY_UNSET ? "" : keyword(visibility) + " ";
+    }
+
     private void body(DescriptorProto message) {
-        optionLines(message.getOptions()).forEach(this::line);
-        message.getReservedRangeList()
-                .forEach(range -> line(
-                        "reserved " + range(range.getStart(), range.getEnd() - 1, ProtoReader.MAX_FIELD_NUMBER) + ";"));
-        message.getReservedNameList().forEach(name -> line("reserved " + ProtoOptions.quoted(name) + ";"));
-        Map<String, DescriptorProto> nested = new HashMap<>();
-        message.getNestedTypeList().forEach(type -> nested.put(type.getName(), type));
-        Map<FieldDescriptorProto, DescriptorProto> declared = new HashMap<>();
-        Map<Integer, List<FieldDescriptorProto>> statements = new LinkedHashMap<>();
-        for (FieldDescriptorProto field : message.getFieldList()) {
-            DescriptorProto type =
-                    nested.get(field.getTypeName().substring(field.getTypeName().lastIndexOf('.') + 1));
-            if (type != null && (field.getType() == Type.TYPE_GROUP || isMap(field, type))) {
-                declared.put(field, type);
-                nested.remove(type.getName());
-            }
-            int key = isInOneof(field) ? field.getOneofIndex() : -1 - statements.size();
-            statements.computeIfAbsent(key, unused -> new ArrayList<>()).add(field);
-        }
-        Deque<DescriptorProto> waiting = new ArrayDeque<>(message.getNestedTypeList());
-        statements.forEach((key, fields) -> {
-            fields.stream()
-                    .filter(declared::containsKey)
-                    .findFirst()
-                    .ifPresent(field -> nestedBefore(declared.get(field), waiting, nested.keySet()));
-            if (key < 0) {
-                field(fields.getFirst(), declared.get(fields.getFirst()));
+        Stream<String> reserved =
+                sorted(message.getReservedRangeList(), DescriptorProto.ReservedRange::getStart).stream()
+                        .map(range -> range(range.getStart(), range.getEnd() - 1, ProtoReader.MAX_FIELD_NUMBER));
+        section(reservedLines(reserved, message.getReservedNameList()), this::line);
+        section(optionLines(message.getOptions()), this::line);
+
+        Map<Integer, DescriptorProto> inline = inlineTypes(message);
+        List<FieldDescriptorProto> plain = new ArrayList<>();
+        List<FieldDescriptorProto> groups = new ArrayList<>();
+        Map<Integer, List<FieldDescriptorProto>> oneofs = new LinkedHashMap<>();
+        for (FieldDescriptorProto field : sorted(message.getFieldList(), FieldDescriptorProto::getNumber)) {
+            if (isInOneof(field)) {
+                oneofs.computeIfAbsent(field.getOneofIndex(), any -> new ArrayList<>())
+                        .add(field);
             } else {
-                block("oneof " + message.getOneofDecl(key).getName(), () -> {
-                    optionLines(message.getOneofDecl(key).getOptions()).forEach(this::line);
-                    fields.forEach(field -> field(field, declared.get(field)));
-                });
-            }
-        });
-        message.getExtensionRangeList()
-                .forEach(range -> line("extensions "
-                        + range(range.getStart(), range.getEnd() - 1, ProtoReader.MAX_FIELD_NUMBER) + ";"));
-        nestedBefore(null, waiting, nested.keySet());
-        message.getEnumTypeList().forEach(this::enumeration);
-        extensions(message.getExtensionList());
-    }
-
-    private void nestedBefore(@Nullable DescriptorProto end, Deque<DescriptorProto> waiting, Set<String> explicit) {
-        while (!waiting.isEmpty() && !waiting.peek().equals(end)) {
-            DescriptorProto next = waiting.remove();
-            if (explicit.contains(next.getName())) {
-                block("message " + next.getName(), () -> body(next));
+                (field.getType() == Type.TYPE_GROUP && inline.containsKey(field.getNumber()) ? groups : plain)
+                        .add(field);
             }
         }
+        Consumer<FieldDescriptorProto> print = field -> field(field, inline.get(field.getNumber()));
+        section(plain, print);
+        section(
+                oneofs.entrySet(),
+                oneof -> block("oneof " + message.getOneofDecl(oneof.getKey()).getName(), () -> {
+                    section(optionLines(message.getOneofDecl(oneof.getKey()).getOptions()), this::line);
+                    section(oneof.getValue(), print);
+                }));
+        section(groups, print);
+        section(
+                sorted(message.getExtensionRangeList(), DescriptorProto.ExtensionRange::getStart),
+                range -> line("extensions " + range(range.getStart(), range.getEnd() - 1, ProtoReader.MAX_FIELD_NUMBER)
+                        + ";"));
+        extensions(message.getExtensionList());
+        Set<String> hidden =
+                inline.values().stream().map(DescriptorProto::getName).collect(Collectors.toSet());
+        types(
+                message.getNestedTypeList().stream()
+                        .filter(type -> !hidden.contains(type.getName()))
+                        .toList(),
+                message.getEnumTypeList());
     }
 
-    private static boolean isMap(FieldDescriptorProto field, DescriptorProto type) {
-        return type.getOptions().getMapEntry()
-                && type.getFieldCount() == 2
-                && field.getLabel() == Label.LABEL_REPEATED
-                && type.getName().equals(entryName(field.getName()));
+    /** Returns the nested types that are written as a map or group, by the number of their field. */
+    private Map<Integer, DescriptorProto> inlineTypes(DescriptorProto message) {
+        Map<String, FieldDescriptorProto> owners = new HashMap<>();
+        for (FieldDescriptorProto field : message.getFieldList()) {
+            String type = field.getTypeName().substring(field.getTypeName().lastIndexOf('.') + 1);
+            boolean isNamedAfterField = field.getType() == Type.TYPE_GROUP
+                    ? type.toLowerCase(Locale.ROOT).equals(field.getName())
+                    : field.getLabel() == Label.LABEL_REPEATED && type.equals(entryName(field.getName()));
+            if (isNamedAfterField) {
+                owners.put(type, field);
+            }
+        }
+        Map<Integer, DescriptorProto> inline = new HashMap<>();
+        for (DescriptorProto type : message.getNestedTypeList().reversed()) {
+            FieldDescriptorProto field = owners.get(type.getName());
+            if (field != null && (field.getType() == Type.TYPE_GROUP ? fitsInGroup(type) : isWrittenAsMap(type))) {
+                inline.put(field.getNumber(), type);
+            } else if (!renumbers) {
+                break;
+            }
+        }
+        return inline;
+    }
+
+    /** Wire reads only plain fields in a group. */
+    private static boolean fitsInGroup(DescriptorProto type) {
+        return type.toBuilder().clearName().clearField().build().equals(DescriptorProto.getDefaultInstance());
+    }
+
+    /** In a file that is not linked, the option is a field only if the author wrote {@code map<>}. */
+    private boolean isWrittenAsMap(DescriptorProto type) {
+        return type.getFieldCount() == 2
+                && switch (style) {
+                    case SOURCE -> type.getOptions().getMapEntry();
+                    case DESCRIPTOR -> false;
+                    case COMPACT, NORMAL ->
+                        ProtoOptions.print(type.getOptions()).contains("map_entry = true");
+                };
     }
 
     private static boolean isInOneof(FieldDescriptorProto field) {
         return field.hasOneofIndex() && !field.getProto3Optional();
     }
 
-    private void field(FieldDescriptorProto field, @Nullable DescriptorProto declared) {
+    private void field(FieldDescriptorProto field, @Nullable DescriptorProto inline) {
         boolean isPlain = isInOneof(field)
-                || (isProto3 && field.getLabel() == Label.LABEL_OPTIONAL && !field.getProto3Optional());
+                || ((isProto3() || file.hasEdition())
+                        && field.getLabel() == Label.LABEL_OPTIONAL
+                        && !field.getProto3Optional());
         String label = isPlain ? "" : keyword(field.getLabel()) + " ";
-        if (declared != null && field.getType() == Type.TYPE_GROUP) {
-            block(label + "group " + declared.getName() + " = " + field.getNumber(), () -> body(declared));
+        boolean isGroup = field.getType() == Type.TYPE_GROUP;
+        if (inline != null && isGroup) {
+            block(label + "group " + inline.getName() + " = " + field.getNumber(), () -> body(inline));
             return;
         }
-        List<String> options = new ArrayList<>();
+        List<String> options =
+                new ArrayList<>(isGroup ? List.of(GROUP_OPTION) : ProtoOptions.print(field.getOptions()));
         if (field.hasDefaultValue()) {
             String value = field.getDefaultValue();
             options.add("default = "
@@ -148,11 +225,10 @@ final class ProtoPrinter {
         if (field.hasJsonName() && !field.getJsonName().equals(camelCase(field.getName()))) {
             options.add("json_name = " + ProtoOptions.quoted(field.getJsonName()));
         }
-        options.addAll(options(field.getOptions()));
-        String type = declared == null
+        String type = inline == null
                 ? label + type(field)
-                : "map<" + type(declared.getField(0)) + ", " + type(declared.getField(1)) + ">";
-        line(type + " " + field.getName() + " = " + field.getNumber() + brackets(options) + ";");
+                : "map<" + type(inline.getField(0)) + ", " + type(inline.getField(1)) + ">";
+        statement(type + " " + field.getName() + " = " + field.getNumber(), options);
     }
 
     private static String type(FieldDescriptorProto field) {
@@ -160,60 +236,105 @@ final class ProtoPrinter {
     }
 
     private void extensions(List<FieldDescriptorProto> fields) {
-        fields.forEach(field -> block("extend " + field.getExtendee(), () -> field(field, null)));
+        Map<String, List<FieldDescriptorProto>> byTarget = fields.stream()
+                .collect(Collectors.groupingBy(
+                        FieldDescriptorProto::getExtendee, LinkedHashMap::new, Collectors.toList()));
+        section(
+                byTarget.entrySet(),
+                target -> block(
+                        "extend " + target.getKey(), () -> sorted(target.getValue(), FieldDescriptorProto::getNumber)
+                                .forEach(field -> field(field, null))));
     }
 
     private void enumeration(EnumDescriptorProto type) {
-        block("enum " + type.getName(), () -> {
+        List<EnumValueDescriptorProto> values = new ArrayList<>(type.getValueList());
+        if (style == Style.NORMAL) {
+            // Negative numbers come last, because an open enum must start with 0.
+            values.sort(Comparator.comparingLong(
+                            (EnumValueDescriptorProto value) -> Integer.toUnsignedLong(value.getNumber()))
+                    .thenComparing(EnumValueDescriptorProto::getName));
+        }
+        Stream<String> reserved =
+                sorted(type.getReservedRangeList(), EnumDescriptorProto.EnumReservedRange::getStart).stream()
+                        .map(range -> range(range.getStart(), range.getEnd(), Integer.MAX_VALUE));
+        block(modifier(type.getVisibility()) + "enum " + type.getName(), () -> {
+            reservedLines(reserved, type.getReservedNameList()).forEach(this::line);
             optionLines(type.getOptions()).forEach(this::line);
-            type.getReservedRangeList()
-                    .forEach(range ->
-                            line("reserved " + range(range.getStart(), range.getEnd(), Integer.MAX_VALUE) + ";"));
-            type.getReservedNameList().forEach(name -> line("reserved " + ProtoOptions.quoted(name) + ";"));
-            type.getValueList()
-                    .forEach(value -> line(
-                            value.getName() + " = " + value.getNumber() + brackets(options(value.getOptions())) + ";"));
+            values.forEach(value ->
+                    statement(value.getName() + " = " + value.getNumber(), ProtoOptions.print(value.getOptions())));
         });
     }
 
     private void service(ServiceDescriptorProto service) {
         block("service " + service.getName(), () -> {
-            optionLines(service.getOptions()).forEach(this::line);
-            for (MethodDescriptorProto method : service.getMethodList()) {
-                String head = "rpc " + method.getName() + "(" + (method.getClientStreaming() ? "stream " : "")
-                        + method.getInputType() + ") returns (" + (method.getServerStreaming() ? "stream " : "")
-                        + method.getOutputType() + ")";
-                List<String> options = optionLines(method.getOptions());
-                if (options.isEmpty()) {
-                    line(head + ";");
-                } else {
-                    block(head, () -> options.forEach(this::line));
-                }
-            }
+            section(optionLines(service.getOptions()), this::line);
+            section(service.getMethodList(), this::method);
         });
     }
 
-    /** The values of a repeated option keep their order. */
-    private List<String> options(Message options) {
-        List<String> printed = ProtoOptions.print(options);
-        if (sorts) {
-            printed.sort(Comparator.comparing(option -> option.substring(0, option.indexOf(" = "))));
+    private void method(MethodDescriptorProto method) {
+        String head = "rpc " + method.getName() + " (" + (method.getClientStreaming() ? "stream " : "")
+                + method.getInputType() + ") returns (" + (method.getServerStreaming() ? "stream " : "")
+                + method.getOutputType() + ")";
+        List<String> options = optionLines(method.getOptions());
+        if (options.isEmpty()) {
+            line(head + ";");
+        } else {
+            line(head + " {");
+            options.forEach(option -> line("  " + option));
+            line("};");
         }
-        return printed;
     }
 
-    private List<String> optionLines(Message options) {
-        return options(options).stream().map(option -> "option " + option + ";").toList();
-    }
-
-    private static String brackets(List<String> options) {
-        return options.isEmpty() ? "" : " [" + String.join(", ", options) + "]";
+    private List<String> reservedLines(Stream<String> ranges, List<String> names) {
+        Stream<String> ordered = style == Style.NORMAL ? names.stream().sorted() : names.stream();
+        return Stream.concat(
+                        ranges,
+                        ordered.map(name ->
+                                file.hasEdition() && name.matches("[A-Za-z_]\\w*") ? name : ProtoOptions.quoted(name)))
+                .map(value -> "reserved " + value + ";")
+                .toList();
     }
 
     private static String range(int first, int last, int max) {
         return first == last
                 ? Integer.toString(first)
                 : first + " to " + (last == max ? "max" : Integer.toString(last));
+    }
+
+    private <T> List<T> sorted(List<T> items, ToIntFunction<T> number) {
+        return style == Style.NORMAL
+                ? items.stream().sorted(Comparator.comparingInt(number)).toList()
+                : items;
+    }
+
+    /** The values of a repeated option keep their order. */
+    private List<String> sortedOptions(List<String> options) {
+        return style == Style.NORMAL
+                ? options.stream()
+                        .sorted(Comparator.comparing(
+                                option -> option.substring(option.startsWith("(") ? 1 : 0, option.indexOf(" = "))))
+                        .toList()
+                : options;
+    }
+
+    private List<String> optionLines(Message options) {
+        return sortedOptions(ProtoOptions.print(options)).stream()
+                .map(option -> "option " + option + ";")
+                .toList();
+    }
+
+    private void statement(String head, List<String> options) {
+        if (options.size() < 2) {
+            line(head + (options.isEmpty() ? "" : " [" + options.getFirst() + "]") + ";");
+            return;
+        }
+        line(head + " [");
+        List<String> ordered = sortedOptions(options);
+        for (int i = 0; i < ordered.size(); i++) {
+            line("  " + ordered.get(i) + (i < ordered.size() - 1 ? "," : ""));
+        }
+        line("];");
     }
 
     private void block(String head, Runnable content) {
@@ -223,16 +344,57 @@ final class ProtoPrinter {
         }
         content.run();
         depth--;
-        line("}");
+        if (isAtStartOfBlock()) {
+            text.insert(text.length() - 1, '}');
+        } else {
+            line("}");
+        }
     }
 
-    private void paragraph(List<String> lines) {
-        text.append(lines.isEmpty() ? "" : "\n");
-        lines.forEach(this::line);
+    private boolean isAtStartOfBlock() {
+        return text.length() > 1 && text.charAt(text.length() - 2) == '{';
+    }
+
+    private <T> void section(Collection<T> items, Consumer<T> print) {
+        if (!items.isEmpty()) {
+            separate();
+            items.forEach(print);
+        }
+    }
+
+    /** The empty line between sections has the indentation of their block. */
+    private void separate() {
+        if (!isAtStartOfBlock()) {
+            text.repeat("  ", Math.max(0, depth - 1)).append('\n');
+        }
     }
 
     private void line(String line) {
         text.repeat("  ", depth).append(line).append('\n');
+    }
+
+    /**
+     * Returns true for the layout of releases that numbered messages in source order. It has one statement in each line, no comments, and no empty
+     * line within a block. Ours and Confluent's have an empty line between a message's fields and its nested types.
+     */
+    static boolean isLegacyLayout(String text) {
+        if (!text.startsWith("syntax = \"proto") || !text.endsWith("\n") || !text.contains(";\n\n")) {
+            return false;
+        }
+        int depth = 0;
+        for (String line : text.split("\n", -1)) {
+            String statement = line.stripLeading();
+            depth -= statement.equals("}") ? 1 : 0;
+            boolean fits = statement.isEmpty()
+                    ? depth == 0
+                    : !statement.startsWith("/")
+                            && (statement.equals("}") || statement.endsWith(";") || statement.endsWith(" {"));
+            if (!fits || line.length() - statement.length() != 2 * depth) {
+                return false;
+            }
+            depth += statement.endsWith("{") ? 1 : 0;
+        }
+        return true;
     }
 
     /** Converts {@code TYPE_INT32} to {@code int32}, and {@code LABEL_REPEATED} to {@code repeated}. */

@@ -4,6 +4,7 @@ package io.tailrace.schemas;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
+import com.google.protobuf.DescriptorProtos.Edition;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
@@ -11,6 +12,7 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Type;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import com.google.protobuf.DescriptorProtos.SymbolVisibility;
 import com.google.protobuf.TextFormat;
 import com.squareup.wire.Syntax;
 import com.squareup.wire.schema.Field;
@@ -23,6 +25,7 @@ import com.squareup.wire.schema.internal.parser.FieldElement;
 import com.squareup.wire.schema.internal.parser.GroupElement;
 import com.squareup.wire.schema.internal.parser.MessageElement;
 import com.squareup.wire.schema.internal.parser.OneOfElement;
+import com.squareup.wire.schema.internal.parser.OptionElement;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.ProtoParser;
 import com.squareup.wire.schema.internal.parser.ReservedElement;
@@ -48,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts the text of a {@code .proto} file, parsed by Wire, to a descriptor. Type names and options stay as they are written.
  *
- * <p>Fields and nested messages get the order that protoc gives them, because message indexes depend on it.
+ * <p>Message indexes count the {@code message} blocks of a text, so the types that maps and groups declare come after all of these.
  */
 final class ProtoReader {
 
@@ -60,24 +63,32 @@ final class ProtoReader {
             .collect(Collectors.toMap(ProtoPrinter::keyword, type -> type));
 
     private final boolean isProto3;
+    private final boolean isEdition;
+    private final boolean inSourceOrder;
 
     /** A part of a message, added in the order of the text. */
     private record Part(Location at, Runnable add) {}
 
-    private ProtoReader(boolean isProto3) {
+    private ProtoReader(boolean isProto3, boolean isEdition, boolean inSourceOrder) {
         this.isProto3 = isProto3;
+        this.isEdition = isEdition;
+        this.inSourceOrder = inSourceOrder;
     }
 
-    static FileDescriptorProto read(String name, String text) {
-        ProtoFileElement source = ProtoParser.Companion.parse(Location.get(name), text);
-        return new ProtoReader(source.getSyntax() == Syntax.PROTO_3).file(name, source);
-    }
-
-    private FileDescriptorProto file(String name, ProtoFileElement source) {
+    /** @param inSourceOrder true to number the types of maps and groups where they stand, as protoc does */
+    static FileDescriptorProto read(String name, String text, boolean inSourceOrder) {
+        Edition edition = ProtoEditions.of(text);
+        ProtoFileElement source = ProtoParser.Companion.parse(Location.get(name), ProtoEditions.asProto3(text));
         FileDescriptorProto.Builder file = FileDescriptorProto.newBuilder().setName(name);
-        if (isProto3) {
-            file.setSyntax("proto3");
+        if (edition != null) {
+            file.setSyntax("editions").setEdition(edition);
+        } else if (source.getSyntax() != null) {
+            file.setSyntax(source.getSyntax() == Syntax.PROTO_3 ? "proto3" : "proto2");
         }
+        return new ProtoReader(file.getSyntax().equals("proto3"), edition != null, inSourceOrder).file(file, source);
+    }
+
+    private FileDescriptorProto file(FileDescriptorProto.Builder file, ProtoFileElement source) {
         if (source.getPackageName() != null) {
             file.setPackage(source.getPackageName());
         }
@@ -101,7 +112,7 @@ final class ProtoReader {
 
     private DescriptorProto message(MessageElement source) {
         DescriptorProto.Builder message = DescriptorProto.newBuilder().setName(source.getName());
-        ProtoOptions.add(source.getOptions(), message);
+        ProtoOptions.add(withoutVisibility(source.getOptions(), message::setVisibility), message);
         List<Part> parts = new ArrayList<>();
         addParts(source.getFields(), source.getGroups(), message, null, parts);
         for (OneOfElement oneof : source.getOneOfs()) {
@@ -109,8 +120,10 @@ final class ProtoReader {
             ProtoOptions.add(oneof.getOptions(), message.addOneofDeclBuilder().setName(oneof.getName()));
         }
         for (TypeElement type : source.getNestedTypes()) {
-            if (type instanceof MessageElement nested) {
+            if (type instanceof MessageElement nested && inSourceOrder) {
                 parts.add(new Part(nested.getLocation(), () -> message.addNestedType(message(nested))));
+            } else if (type instanceof MessageElement nested) {
+                message.addNestedType(message(nested));
             } else {
                 message.addEnumType(enumeration((EnumElement) type));
             }
@@ -131,6 +144,17 @@ final class ProtoReader {
         }
         return message.addAllExtension(extensions(source.getExtendDeclarations()))
                 .build();
+    }
+
+    private List<OptionElement> withoutVisibility(List<OptionElement> options, Consumer<SymbolVisibility> visibility) {
+        if (!isEdition || options.isEmpty() || !options.getFirst().getName().equals(ProtoEditions.VISIBILITY)) {
+            return options;
+        }
+        visibility.accept(
+                options.getFirst().getValue().equals("export")
+                        ? SymbolVisibility.VISIBILITY_EXPORT
+                        : SymbolVisibility.VISIBILITY_LOCAL);
+        return options.subList(1, options.size());
     }
 
     private void addParts(
@@ -186,6 +210,11 @@ final class ProtoReader {
             field.setJsonName(source.getJsonName());
         }
         ProtoOptions.add(source.getOptions(), field);
+        if (!isEdition
+                && field.hasTypeName()
+                && ProtoOptions.print(field.getOptions()).equals(List.of(ProtoPrinter.GROUP_OPTION))) {
+            field.setType(Type.TYPE_GROUP).clearOptions();
+        }
         return field;
     }
 
@@ -219,9 +248,9 @@ final class ProtoReader {
                 .toList();
     }
 
-    private static EnumDescriptorProto enumeration(EnumElement source) {
+    private EnumDescriptorProto enumeration(EnumElement source) {
         EnumDescriptorProto.Builder type = EnumDescriptorProto.newBuilder().setName(source.getName());
-        ProtoOptions.add(source.getOptions(), type);
+        ProtoOptions.add(withoutVisibility(source.getOptions(), type::setVisibility), type);
         for (EnumConstantElement constant : source.getConstants()) {
             ProtoOptions.add(
                     constant.getOptions(),

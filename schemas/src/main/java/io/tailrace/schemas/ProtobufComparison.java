@@ -13,18 +13,19 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Checks that the messages of one {@code .proto} file read those of another. Fields match by number, messages by name. */
+/** Checks that the messages of one {@code .proto} file read those of another. Fields match by number, messages by name. The verdicts are those of Confluent's registry, unless a proof is needed. */
 final class ProtobufComparison {
 
     private final SchemaComparison comparison;
+    private final boolean needsProof;
     private final Set<List<Descriptor>> seen = new HashSet<>();
     private final Deque<List<Descriptor>> waiting = new ArrayDeque<>();
 
-    ProtobufComparison(SchemaComparison comparison) {
+    ProtobufComparison(SchemaComparison comparison, boolean needsProof) {
+        this.needsProof = needsProof;
         this.comparison = comparison;
     }
 
@@ -65,7 +66,7 @@ final class ProtobufComparison {
         comparison.spend(1L + reader.getFields().size() + writer.getFields().size());
         for (FieldDescriptor read : reader.getFields()) {
             FieldDescriptor written = writer.findFieldByNumber(read.getNumber());
-            if (read.isRequired() && (written == null || !written.isRequired())) {
+            if (read.isRequired() && (written == null || (needsProof && !written.isRequired()))) {
                 comparison.report(read.getFullName(), "the reader requires the field, and the writer does not");
             }
             if (written != null) {
@@ -76,14 +77,21 @@ final class ProtobufComparison {
         Set<String> oneofs =
                 reader.getRealOneofs().stream().map(OneofDescriptor::getName).collect(Collectors.toSet());
         for (FieldDescriptor written : writer.getFields()) {
-            OneofDescriptor oneof = written.getRealContainingOneof();
-            if (oneof != null
-                    && oneofs.contains(oneof.getName())
-                    && reader.findFieldByNumber(written.getNumber()) == null) {
-                comparison.report(
-                        written.getFullName(), "the reader's oneof '" + oneof.getName() + "' lacks the field");
+            FieldDescriptor read = reader.findFieldByNumber(written.getNumber());
+            String oneof = oneofName(written);
+            if (oneofs.contains(oneof)
+                    && (read == null || (!needsProof && !oneofName(read).equals(oneof)))) {
+                comparison.report(written.getFullName(), "the reader's oneof '" + oneof + "' lacks the field");
+            }
+            if (!needsProof && read == null && written.isRequired()) {
+                comparison.report(written.getFullName(), "the reader lacks the writer's required field");
             }
         }
+    }
+
+    private static String oneofName(FieldDescriptor field) {
+        OneofDescriptor oneof = field.getRealContainingOneof();
+        return oneof == null ? "" : oneof.getName();
     }
 
     /** A oneof keeps one field, so the writer must not be able to set two of them. */
@@ -91,15 +99,22 @@ final class ProtobufComparison {
         Set<Object> choices = new HashSet<>();
         for (FieldDescriptor read : oneof.getFields()) {
             FieldDescriptor written = writer.findFieldByNumber(read.getNumber());
-            if (written != null
-                    && choices.add(Objects.requireNonNullElse(written.getRealContainingOneof(), written))
-                    && choices.size() > 1) {
+            if (written != null && choices.add(choice(written)) && choices.size() > 1) {
                 comparison.report(
                         read.getFullName(),
                         "the writer can set the field together with another field of the reader's oneof '"
                                 + oneof.getName() + "'");
             }
         }
+    }
+
+    /** Confluent's registry lets oneofs merge, so without a proof they count as one choice. */
+    private Object choice(FieldDescriptor written) {
+        OneofDescriptor oneof = written.getRealContainingOneof();
+        if (oneof == null) {
+            return written;
+        }
+        return needsProof ? oneof : written.getContainingType();
     }
 
     private void fields(FieldDescriptor read, FieldDescriptor written) {
@@ -109,6 +124,8 @@ final class ProtobufComparison {
                     "the reader's " + typeName(read) + " cannot read the writer's " + typeName(written));
         } else if (read.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
             add(read.getMessageType(), written.getMessageType());
+        } else if (!needsProof) {
+            labels(read, written);
         } else if (written.isPackable() && !read.isRepeated()) {
             comparison.report(
                     read.getFullName(),
@@ -121,6 +138,22 @@ final class ProtobufComparison {
         }
     }
 
+    /** A number must keep its label, if both fields have one. */
+    private void labels(FieldDescriptor read, FieldDescriptor written) {
+        String after = label(read);
+        String before = label(written);
+        if (!encoding(read).equals("bytes") && !after.isEmpty() && !before.isEmpty() && !after.equals(before)) {
+            comparison.report(read.getFullName(), "the reader's number is " + after + ", the writer's is " + before);
+        }
+    }
+
+    private static String label(FieldDescriptor field) {
+        if (field.isRepeated() || field.isRequired()) {
+            return field.isRepeated() ? "repeated" : "required";
+        }
+        return field.hasPresence() && field.getRealContainingOneof() == null ? "optional" : "";
+    }
+
     private boolean hasAllValues(EnumDescriptor read, FieldDescriptor written) {
         if (written.getType() != FieldDescriptor.Type.ENUM) {
             return false;
@@ -131,15 +164,24 @@ final class ProtobufComparison {
     }
 
     /** Types with the same encoding read each other. */
-    private static String encoding(FieldDescriptor field) {
+    private String encoding(FieldDescriptor field) {
         return switch (field.getType()) {
             case INT32, INT64, UINT32, UINT64, BOOL, ENUM -> "varint";
             case SINT32, SINT64 -> "zigzag";
             case FIXED32, SFIXED32 -> "fixed32";
             case FIXED64, SFIXED64 -> "fixed64";
             case STRING, BYTES -> "bytes";
-            case FLOAT, DOUBLE, MESSAGE, GROUP -> typeName(field);
+            case FLOAT, DOUBLE -> typeName(field);
+            case MESSAGE, GROUP ->
+                needsProof || field.isMapField()
+                        ? typeName(field)
+                        : field.getType() + " " + nameInPackage(field.getMessageType());
         };
+    }
+
+    private static String nameInPackage(Descriptor message) {
+        String prefix = message.getFile().getPackage();
+        return message.getFullName().substring(prefix.isEmpty() ? 0 : prefix.length() + 1);
     }
 
     private static String typeName(FieldDescriptor field) {

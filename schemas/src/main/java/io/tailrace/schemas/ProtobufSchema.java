@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas;
 
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,19 +20,28 @@ import org.jspecify.annotations.Nullable;
 final class ProtobufSchema implements ParsedSchema {
 
     private final FileDescriptor file;
-    private final String text;
+    /** The file with its names, imports and options as written. */
+    private final FileDescriptorProto written;
 
-    private ProtobufSchema(FileDescriptor file, String text) {
+    private final String text;
+    private final boolean hasLegacyIndexes;
+
+    private ProtobufSchema(FileDescriptor file, FileDescriptorProto written, boolean inSourceOrder) {
         this.file = file;
-        this.text = text;
+        this.written = written;
+        this.text = ProtoPrinter.print(written, ProtoPrinter.Style.SOURCE, false);
+        this.hasLegacyIndexes =
+                inSourceOrder && !text.equals(ProtoPrinter.print(written, ProtoPrinter.Style.SOURCE, true));
     }
 
-    static ParsedSchema parse(String text, Map<String, String> references, boolean validate) {
-        ProtoLinker linker = new ProtoLinker(references);
-        FileDescriptorProto written = linker.read("default", text);
+    static ParsedSchema parse(String text, Map<String, String> references, SchemaParser.Mode mode, ParseBudget budget) {
+        boolean isStrict = mode == SchemaParser.Mode.STRICT;
+        boolean inSourceOrder = mode == SchemaParser.Mode.STORED && ProtoPrinter.isLegacyLayout(text);
+        ProtoLinker linker = new ProtoLinker(references, isStrict, budget);
+        FileDescriptorProto written = linker.read("default", text, inSourceOrder);
         FileDescriptor file = linker.link(written);
-        ProtoRules.check(file, validate);
-        return new ProtobufSchema(file, ProtoPrinter.print(written, false));
+        ProtoRules.check(file, isStrict);
+        return new ProtobufSchema(file, written, inSourceOrder);
     }
 
     @Override
@@ -43,13 +56,67 @@ final class ProtobufSchema implements ParsedSchema {
 
     @Override
     public String normalizedText() {
-        return ProtoPrinter.print(file.toProto(), true);
+        return identity(true, false);
+    }
+
+    @Override
+    public String identity(boolean normalize, boolean renumber) {
+        if (!normalize) {
+            return ProtoPrinter.print(written, ProtoPrinter.Style.COMPACT, renumber);
+        }
+        FileDescriptorProto withWrittenImports = file.toProto().toBuilder()
+                .clearDependency()
+                .addAllDependency(written.getDependencyList())
+                .clearPublicDependency()
+                .addAllPublicDependency(written.getPublicDependencyList())
+                .clearWeakDependency()
+                .addAllWeakDependency(written.getWeakDependencyList())
+                .buildPartial();
+        return ProtoPrinter.print(withWrittenImports, ProtoPrinter.Style.NORMAL, renumber);
+    }
+
+    @Override
+    public boolean hasLegacyIndexes() {
+        return hasLegacyIndexes;
     }
 
     @Override
     public String serializedText() {
+        return serialized(file.toProto());
+    }
+
+    @Override
+    public String paddedSerializedText() {
+        return serialized(ProtoLinker.rewrite(
+                file.toProto(), (part, name) -> part instanceof DescriptorProto message ? padded(message) : part));
+    }
+
+    private static DescriptorProto padded(DescriptorProto message) {
+        DescriptorProto.Builder copy = message.toBuilder().clearNestedType();
+        for (DescriptorProto type : message.getNestedTypeList()) {
+            if (type.getOptions().getMapEntry()) {
+                copy.addNestedTypeBuilder().setName(type.getName() + "_Index_");
+            }
+            copy.addNestedType(type);
+        }
+        return copy.buildPartial();
+    }
+
+    /** Like protoc, it omits the syntax of proto2. */
+    private static String serialized(FileDescriptorProto file) {
+        FileDescriptorProto plain = file.getSyntax().equals("proto2")
+                ? file.toBuilder().clearSyntax().buildPartial()
+                : file;
         return Base64.getEncoder()
-                .encodeToString(ProtoOptions.withoutUnknown(file.toProto()).toByteArray());
+                .encodeToString(ProtoOptions.withoutUnknown(plain).toByteArray());
+    }
+
+    @Override
+    public Set<String> fieldNames() {
+        return file.getMessageTypes().stream()
+                .flatMap(message -> message.getFields().stream())
+                .map(FieldDescriptor::getName)
+                .collect(Collectors.toSet());
     }
 
     @Override
@@ -107,9 +174,10 @@ final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
-    public List<String> problemsReading(ParsedSchema writer, boolean lenient) {
+    public List<String> problemsReading(ParsedSchema writer, CompatibilityCheck check) {
         return writer instanceof ProtobufSchema protobuf
-                ? SchemaComparison.run(comparison -> new ProtobufComparison(comparison).compare(file, protobuf.file))
+                ? SchemaComparison.run(check, comparison -> new ProtobufComparison(comparison, check.needsProof())
+                        .compare(file, protobuf.file))
                 : SchemaComparison.ofTypes(this, writer);
     }
 

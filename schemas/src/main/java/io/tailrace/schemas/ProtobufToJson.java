@@ -29,6 +29,8 @@ final class ProtobufToJson {
             .map(type -> "google.protobuf." + type + "Value")
             .collect(Collectors.toUnmodifiableSet());
 
+    private static final int NANOS_PER_SECOND = 1_000_000_000;
+
     private final JsonOutput out;
 
     private ProtobufToJson(JsonOutput out) {
@@ -53,12 +55,7 @@ final class ProtobufToJson {
         String builtIn = BuiltInImports.nameOf(message.getDescriptorForType());
         switch (builtIn) {
             case "google.protobuf.Timestamp" -> timestamp(message);
-            case "google.protobuf.Duration" ->
-                out.string(BigDecimal.valueOf((Long) get(message, 1))
-                                .add(BigDecimal.valueOf((Integer) get(message, 2), 9))
-                                .stripTrailingZeros()
-                                .toPlainString()
-                        + "s");
+            case "google.protobuf.Duration" -> duration(message);
             case "google.protobuf.Struct", "google.protobuf.ListValue" -> onlyField(message);
             case "google.protobuf.Value" ->
                 message.getAllFields().keySet().stream()
@@ -78,8 +75,29 @@ final class ProtobufToJson {
 
     private void timestamp(Message message) {
         long seconds = (Long) get(message, 1);
-        if (seconds > LocalDate.MIN.toEpochDay() * 86_400 / 2 && seconds < LocalDate.MAX.toEpochDay() * 86_400 / 2) {
-            out.string(Instant.ofEpochSecond(seconds, (Integer) get(message, 2)).toString());
+        int nanos = (Integer) get(message, 2);
+        if (seconds > LocalDate.MIN.toEpochDay() * 86_400 / 2
+                && seconds < LocalDate.MAX.toEpochDay() * 86_400 / 2
+                && nanos >= 0
+                && nanos < NANOS_PER_SECOND) {
+            out.string(Instant.ofEpochSecond(seconds, nanos).toString());
+        } else {
+            object(message);
+        }
+    }
+
+    /** A value outside the specification has no text that would encode to the same fields. */
+    private void duration(Message message) {
+        long seconds = (Long) get(message, 1);
+        int nanos = (Integer) get(message, 2);
+        if (Math.abs((double) seconds) < 1e18
+                && Math.abs((long) nanos) < NANOS_PER_SECOND
+                && Long.signum(seconds) * nanos >= 0) {
+            out.string(
+                    BigDecimal.valueOf(seconds)
+                                    .add(BigDecimal.valueOf(nanos, 9))
+                                    .stripTrailingZeros()
+                                    .toPlainString() + "s");
         } else {
             object(message);
         }

@@ -13,14 +13,17 @@ final class SchemaComparison {
     private static final int MAX_PROBLEMS = 50;
 
     private final Set<String> problems = new LinkedHashSet<>();
+    private final CompatibilityCheck check;
     private long steps;
 
     private static final class TooMuchWork extends RuntimeException {}
 
-    private SchemaComparison() {}
+    private SchemaComparison(CompatibilityCheck check) {
+        this.check = check;
+    }
 
-    static List<String> run(Consumer<SchemaComparison> rules) {
-        SchemaComparison comparison = new SchemaComparison();
+    static List<String> run(CompatibilityCheck check, Consumer<SchemaComparison> rules) {
+        SchemaComparison comparison = new SchemaComparison(check);
         try {
             rules.accept(comparison);
         } catch (TooMuchWork | StackOverflowError e) {
@@ -37,7 +40,7 @@ final class SchemaComparison {
     /** Ends the comparison if the work exceeds the limit. */
     void spend(long work) {
         steps += work;
-        if (steps > MAX_STEPS) {
+        if (!check.spend(work) || steps > MAX_STEPS) {
             throw new TooMuchWork();
         }
     }

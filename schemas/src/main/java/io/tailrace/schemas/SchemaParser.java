@@ -6,6 +6,16 @@ import java.util.Map;
 /** Parses schemas of all types. The library of a type loads with its first schema. */
 public final class SchemaParser {
 
+    /** Where a text comes from, and how strictly it is checked. */
+    public enum Mode {
+        /** A registry has stored the text. Only what decoding relies on is checked. */
+        STORED,
+        /** A new text, with the same checks. */
+        LENIENT,
+        /** A new text, with all checks of its specification. */
+        STRICT
+    }
+
     private SchemaParser() {}
 
     /**
@@ -18,11 +28,21 @@ public final class SchemaParser {
      */
     public static ParsedSchema parse(
             SchemaType type, String text, Map<String, String> referencedTextsByName, boolean validate) {
+        return parse(type, text, referencedTextsByName, validate ? Mode.STRICT : Mode.STORED, ParseBudget.unlimited());
+    }
+
+    /**
+     * Parses a schema within a limit of memory.
+     *
+     * @throws SchemaTooLargeException if the budget is too small
+     */
+    public static ParsedSchema parse(
+            SchemaType type, String text, Map<String, String> referencedTextsByName, Mode mode, ParseBudget budget) {
         try {
             return switch (type) {
-                case AVRO -> AvroSchema.parse(text, referencedTextsByName, validate);
-                case JSON -> JsonSchema.parse(text, referencedTextsByName, validate);
-                case PROTOBUF -> ProtobufSchema.parse(text, referencedTextsByName, validate);
+                case AVRO -> AvroSchema.parse(text, referencedTextsByName, mode == Mode.STRICT, budget);
+                case JSON -> JsonSchema.parse(text, referencedTextsByName, mode == Mode.STRICT, budget);
+                case PROTOBUF -> ProtobufSchema.parse(text, referencedTextsByName, mode, budget);
             };
         } catch (InvalidSchemaException e) {
             throw e;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -172,7 +173,7 @@ final class AvroSchemaTest {
             textBlock =
                     """
             'string' | feffffff0f | 0 bytes remain
-            'bytes' | 01 | a length of -1
+            ['bytes'] | 0001 | a length of -1
             {'type':'array','items':'null'} | feffffffffffffff7f | longer than 1000 characters
             {'type':'record','name':'R','fields':[{'name':'r','type':'R'}]} | 00 | deeper than 100 levels
             {'type':'fixed','name':'F','size':2000000000} | 00 | 1 bytes remain
@@ -183,5 +184,64 @@ final class AvroSchemaTest {
         assertThatThrownBy(() -> avro(type).toJson(payload, List.of(), 1000))
                 .isInstanceOf(InvalidDataException.class)
                 .hasMessageContaining(message);
+    }
+
+    @Test
+    void aSchemaOfBytesHasNoLength() {
+        assertThat(avro("'bytes'").toJson(UTF_8.encode("abc"), List.of())).isEqualTo("\"YWJj\"");
+        assertThat(avro("'bytes'").fromJson("\"YWJj\"", List.of()))
+                .asString(UTF_8)
+                .isEqualTo("abc");
+        assertThat(avro("['bytes']").fromJson("\"YWJj\"", List.of())).hasSize(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+                    Created,Deleted | {'Deleted':{'id':'1'}} | {'Deleted':{'id':'1'}}
+                    Created,Deleted | {'id':'1'} | {'Created':{'id':'1'}}
+                    Created,Counted | {'Counted':{'id':1}} | {'id':1}
+                    'long','string' | {'long':5} | 5
+                    'long','string' | {'long':'9007199254740993'} | {'long':'9007199254740993'}
+                    'long','string' | '9007199254740993' | '9007199254740993'
+                    'int','long' | {'long':5} | {'long':5}
+                    'long','double' | 5.0 | {'double':5.0}
+                    'long','double' | 5.5 | 5.5
+                    'null','double' | -0.0 | -0.0
+                    'bytes','string',Map | {'bytes':'AP8='} | {'bytes':'AP8='}
+                    'bytes','string',Map | {'map':{'bytes':'AP8='}} | {'map':{'bytes':'AP8='}}
+                    'bytes','string',Map | {'string':'a'} | {'string':'a'}
+                    Created,Map | {'map':{'id':'1'}} | {'map':{'id':'1'}}
+                    Created,Map | {'map':{'other':'1'}} | {'other':'1'}
+                    """)
+    void aUnionNamesItsBranchWhereThePlainValueIsAmbiguous(String branches, String written, String read) {
+        ParsedSchema schema = avro("["
+                + branches.replace("Created", record("Created", "{'name':'id','type':'string'}"))
+                        .replace("Deleted", record("Deleted", "{'name':'id','type':'string'}"))
+                        .replace("Counted", record("Counted", "{'name':'id','type':'int'}"))
+                        .replace("Map", "{'type':'map','values':'string'}")
+                + "]");
+        assertThat(roundTrip(schema, written)).isEqualTo(read);
+        assertThat(schema.fromJson(read.replace('\'', '"'), List.of()))
+                .isEqualTo(schema.fromJson(written.replace('\'', '"'), List.of()));
+    }
+
+    @Test
+    void nestedAmbiguousUnionsTakeLittleWork() {
+        String next = "{'name':'next','type':['null','A',%s,{'type':'map','values':'A'}]}";
+        ParsedSchema schema = avro(record("A", next.formatted(record("B", next.formatted("'B'")))));
+        String json = "{'next':{'B':".repeat(40) + "{'next':null}" + "}}".repeat(40);
+        assertThat(roundTrip(schema, json)).isEqualTo(json);
+    }
+
+    @Test
+    void normalizationIgnoresTheOrderOfAliasesAndTheSpellingOfDefaults() {
+        String fields =
+                "{'name':'a','type':['double','null'],'default':%1$s,'aliases':[%2$s]},{'name':'b','type':{'type':'array','items':'float'},'default':[%1$s]}";
+        assertThat(order(fields.formatted("0", "'y','x'")).normalizedText())
+                .isEqualTo(order(fields.formatted("0.0", "'x','y'")).normalizedText());
     }
 }

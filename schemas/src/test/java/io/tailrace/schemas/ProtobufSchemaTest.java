@@ -63,6 +63,33 @@ final class ProtobufSchemaTest {
             extend Order { optional int32 extra = 100; }
             """;
 
+    static final String EDITION_2023 =
+            """
+            // edition = "1999";
+            edition = "2023";
+            package shop;
+            option features.enum_type = CLOSED;
+            message Order {
+              reserved old, older;
+              int32 explicit = 1 [default = 7];
+              int32 implicit = 2 [features.field_presence = IMPLICIT];
+              string id = 3 [features.field_presence = LEGACY_REQUIRED, default = "reserved a;"];
+              Line line = 4 [features.message_encoding = DELIMITED];
+              repeated int32 sizes = 5 [features.repeated_field_encoding = EXPANDED];
+              map<string, State> states = 6;
+              extensions 100 to 199;
+              message Line { bool gift = 1; }
+            }
+            enum State { NEW = 1; }
+            """;
+
+    static final String EDITION_2024 =
+            """
+            edition = "2024";
+            import option "google/protobuf/descriptor.proto";
+            local message Order { export enum State { NEW = 0; } State state = 1; }
+            """;
+
     private static ParsedSchema proto(String text) {
         return SchemaParser.parse(SchemaType.PROTOBUF, text);
     }
@@ -88,50 +115,60 @@ final class ProtobufSchemaTest {
                 option go_package = "shop/";
 
                 message Order {
-                  option (owner) = "b";
-                  option (owner) = "ä\\"";
                   reserved 9;
                   reserved 20 to max;
                   reserved "old";
-                  message Line {
-                    string sku = 1 [(confluent.field_meta) = {tags: ["PII", "x"], params: {key: "k", value: "v"}}];
-                  }
+
+                  option (owner) = "b";
+                  option (owner) = "ä\\"";
+
                   map<string, Line> lines = 1;
+                  repeated State states = 4 [packed = false];
+
                   oneof payment {
                     string card = 2;
                     google.type.Money cash = 3 [(confluent.field_meta).doc = "d"];
                   }
-                  repeated State states = 4 [packed = false];
+
+                  message Line {
+                    string sku = 1 [(confluent.field_meta) = {tags: ["PII", "x"], params: {key: "k", value: "v"}}];
+                  }
                   message Note {
-                    optional string text = 1 [json_name = "t", deprecated = true];
+                    optional string text = 1 [
+                      deprecated = true,
+                      json_name = "t"
+                    ];
                   }
                 }
                 enum State {
-                  option allow_alias = true;
                   reserved 5 to max;
+                  option allow_alias = true;
                   NEW = 0;
                   FRESH = 0;
                   LOST = -1 [deprecated = true];
                 }
+
                 extend google.protobuf.MessageOptions {
                   repeated string owner = 50000;
                 }
+
                 service Orders {
-                  rpc Watch(Order) returns (stream Order.Note) {
+                  rpc Watch (Order) returns (stream Order.Note) {
                     option deprecated = true;
-                  }
+                  };
                 }
                 """);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {ORDERS, OLD_ORDERS})
+    @ValueSource(strings = {ORDERS, OLD_ORDERS, EDITION_2023, EDITION_2024})
     void textAndDescriptorAreTheSameSchema(String text) {
         ParsedSchema schema = proto(text);
         assertThat(proto(schema.text()).text()).isEqualTo(schema.text());
         ParsedSchema fromDescriptor = proto(schema.serializedText());
         assertThat(fromDescriptor.normalizedText()).isEqualTo(schema.normalizedText());
-        assertThat(fromDescriptor.serializedText()).isEqualTo(schema.serializedText());
+        assertThat(fromDescriptor.serializedText())
+                .isEqualTo(proto(schema.text()).serializedText());
         assertThat(proto(schema.normalizedText()).normalizedText()).isEqualTo(schema.normalizedText());
     }
 
@@ -176,12 +213,12 @@ final class ProtobufSchemaTest {
     }
 
     @Test
-    void theIndexCountsMapEntriesAsProtocDoes() {
+    void theIndexCountsTheMessageBlocksOfTheText() {
         ParsedSchema schema = proto(ORDERS);
         assertThat(schema.recordNames()).containsExactly("shop.Order", "shop.Order.Line", "shop.Order.Note");
-        assertThat(schema.messageIndex("Note")).containsExactly(0, 2);
-        assertThat(schema.recordName(List.of(0, 2))).isEqualTo("shop.Order.Note");
-        assertThat(schema.recordName(List.of(0, 1))).as("counted in the text").isEqualTo("shop.Order.Note");
+        assertThat(schema.messageIndex("Note")).containsExactly(0, 1);
+        assertThat(schema.recordName(List.of(0, 1))).isEqualTo("shop.Order.Note");
+        assertThatThrownBy(() -> schema.recordName(List.of(0, 2))).isInstanceOf(InvalidDataException.class);
         assertThatThrownBy(() -> schema.recordName(List.of(1))).isInstanceOf(InvalidDataException.class);
     }
 
@@ -269,12 +306,22 @@ final class ProtobufSchemaTest {
             google.protobuf.Int32Value | 0 | 0
             google.protobuf.Struct | {'a':[1.5,null,{'b':true}]} | {'a':[1.5,null,{'b':true}]}
             confluent.type.Decimal | '12.50' | 12.50
+                    double | -0.0 | -0.0
+                    float | '-0' | -0.0
+                    google.protobuf.Duration | {'seconds':1,'nanos':-1} | {'seconds':1,'nanos':-1}
+                    google.protobuf.Timestamp | {'seconds':1,'nanos':-1} | {'seconds':1,'nanos':-1}
+                    google.protobuf.FieldMask | 'a.bC,d' | {'paths':['a.b_c','d']}
+                    google.protobuf.Any | {'@type':'x/shop.A'} | {'type_url':'x/shop.A','value':''}
+                    google.protobuf.Any | {'@type':'x/google.type.Date','day':1} | {'type_url':'x/google.type.Date','value':'GAE='}
+                    google.protobuf.Any | {'@type':'x/google.protobuf.Duration','value':'1s'} | {'type_url':'x/google.protobuf.Duration','value':'CAE='}
             """)
     void valuesHaveThePlainJsonForm(String type, String written, String read) {
         String imports = Stream.of(
                         "google/protobuf/timestamp",
                         "google/protobuf/duration",
                         "google/protobuf/wrappers",
+                        "google/protobuf/any",
+                        "google/protobuf/field_mask",
                         "google/protobuf/struct",
                         "confluent/types/decimal")
                 .map(path -> "import '" + path + ".proto';")
@@ -325,5 +372,30 @@ final class ProtobufSchemaTest {
                         schema.toJson(ByteBuffer.wrap(HexFormat.of().parseHex("0b0c".repeat(500))), List.of(), 1000))
                 .hasMessageContaining("longer than 1000");
         assertThatThrownBy(() -> proto("message A {".repeat(100_000))).isInstanceOf(InvalidSchemaException.class);
+    }
+
+    @Test
+    void theFeaturesOfAnEditionDecideTheEncoding() {
+        for (ParsedSchema schema :
+                List.of(proto(EDITION_2023), proto(proto(EDITION_2023).serializedText()))) {
+            String json = "{'explicit':0,'implicit':0,'id':'','line':{'gift':true},'sizes':[1,2],'states':{}}";
+            assertThat(HexFormat.of().formatHex(schema.fromJson(json.replace('\'', '"'), List.of())))
+                    .isEqualTo("0800" + "1a00" + "23080124" + "28012802");
+            assertThat(roundTrip(schema, json)).isEqualTo(json);
+            assertThatThrownBy(() -> roundTrip(schema, "{}")).hasMessage("field 'id': the required field is missing");
+            assertThat(schema.text()).startsWith("edition = \"2023\";").contains("reserved older;", "\"reserved a;\"");
+        }
+        assertThat(proto(EDITION_2024).text()).contains("local message Order", "export enum State");
+        assertThat(proto("edition = '2023'; option features.(pb.java).legacy_closed_enum = true;")
+                        .text())
+                .contains("[pb.java]", "legacy_closed_enum: true");
+        assertThatThrownBy(() -> proto("edition = '2099';")).hasMessageContaining("'2099' is unknown");
+    }
+
+    @Test
+    void aFileMayMoveToAnEdition() {
+        ParsedSchema edition = proto("edition = '2023'; package shop; message A { int32 a = 1; }");
+        assertThat(edition.problemsReading(proto(PROTO3 + "message A { int32 a = 1; }"), false))
+                .isEmpty();
     }
 }

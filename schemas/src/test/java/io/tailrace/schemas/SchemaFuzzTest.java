@@ -65,7 +65,12 @@ final class SchemaFuzzTest {
         List<String> special =
                 switch (type) {
                     case AVRO -> List.of(LOGICAL);
-                    case PROTOBUF -> List.of(ProtobufSchemaTest.ORDERS, ProtobufSchemaTest.OLD_ORDERS, WELL_KNOWN);
+                    case PROTOBUF ->
+                        List.of(
+                                ProtobufSchemaTest.ORDERS,
+                                ProtobufSchemaTest.OLD_ORDERS,
+                                ProtobufSchemaTest.EDITION_2023,
+                                WELL_KNOWN);
                     case JSON -> List.of();
                 };
         return seed % 5 < special.size() ? special.get(seed % 5) : new RandomSchemas(seed, false).text(type);

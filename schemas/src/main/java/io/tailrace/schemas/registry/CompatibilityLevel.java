@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
+import io.tailrace.schemas.CompatibilityCheck;
 import io.tailrace.schemas.ParsedSchema;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,8 +38,9 @@ enum CompatibilityLevel {
         if (this == NONE) {
             return List.of();
         }
+        CompatibilityCheck check = call.settings().newCheck();
         for (SubjectVersion old : earlier.reversed()) {
-            List<String> problems = problems(call, offer, old);
+            List<String> problems = problems(call, offer, old, check);
             if (!problems.isEmpty() || !name().endsWith("_TRANSITIVE")) {
                 return problems;
             }
@@ -46,7 +48,7 @@ enum CompatibilityLevel {
         return List.of();
     }
 
-    private List<String> problems(RegistryCall call, SchemaOffer offer, SubjectVersion old) {
+    private List<String> problems(RegistryCall call, SchemaOffer offer, SubjectVersion old, CompatibilityCheck check) {
         String version = "version " + old.version();
         if (old.schema().type() != offer.content().type()) {
             return List.of("The new schema has the type " + offer.content().type() + ", and " + version + " has "
@@ -54,19 +56,19 @@ enum CompatibilityLevel {
         }
         ParsedSchema before;
         try {
-            before = call.parsed().get(call.state(), old.schema());
+            before = call.parsed().load(call.state(), old.schema(), check);
         } catch (RegistryException unusable) {
             return List.of("The stored " + version + " cannot be compared. " + unusable.getMessage());
         }
-        boolean lenient = call.settings().isLenient();
+
         List<String> problems = new ArrayList<>();
         if (this != FORWARD && this != FORWARD_TRANSITIVE) {
             offer.parsed()
-                    .problemsReading(before, lenient)
+                    .problemsReading(before, check)
                     .forEach(it -> problems.add("The new schema cannot read data of " + version + ": " + it));
         }
         if (this != BACKWARD && this != BACKWARD_TRANSITIVE) {
-            before.problemsReading(offer.parsed(), lenient)
+            before.problemsReading(offer.parsed(), check)
                     .forEach(it -> problems.add("The old " + version + " cannot read data of the new schema: " + it));
         }
         return problems.stream().limit(MAX_PROBLEMS).toList();

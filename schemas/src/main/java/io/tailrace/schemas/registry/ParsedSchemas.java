@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
+import io.tailrace.schemas.CompatibilityCheck;
 import io.tailrace.schemas.InvalidSchemaException;
+import io.tailrace.schemas.ParseBudget;
 import io.tailrace.schemas.ParsedSchema;
 import io.tailrace.schemas.SchemaParser;
 import io.tailrace.schemas.SchemaReference;
+import io.tailrace.schemas.SchemaTooLargeException;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -13,46 +16,100 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
-/** Parses schemas with their references, and caches the results for stored ones. The oldest entries leave when the cache is full. Any thread. */
+/**
+ * Parses schemas with their references, and caches the results for stored ones. The oldest entries leave when the cache is full. Any thread.
+ *
+ * <p>One thread at a time works with large schemas, so that their memory does not add up.
+ */
 public final class ParsedSchemas {
-
-    /** A parsed schema takes about this many times its text. */
-    private static final int EXPANSION = 12;
 
     private static final int ENTRY_BYTES = 1_024;
     private static final int MAX_REFERENCES = 1_000;
     private static final int MAX_REFERENCED_CHARS = 4 << 20;
 
-    private record Entry(StoredSchema schema, long bytes) {}
+    /** @param peakBytes the heap that parsing took */
+    private record Entry(StoredSchema schema, ParsedSchema parsed, long peakBytes, boolean isLarge) {
+
+        /** About half of the peak is garbage. */
+        long bytes() {
+            return ENTRY_BYTES + peakBytes / 2;
+        }
+    }
 
     private final long capacityBytes;
-    private final Map<StoredSchema, ParsedSchema> cache = new ConcurrentHashMap<>();
+    private final long maxParseBytes;
+    private final ReentrantLock largeWork = new ReentrantLock(true);
+    private final Map<StoredSchema, Entry> cache = new ConcurrentHashMap<>();
     private final Queue<Entry> oldestFirst = new ArrayDeque<>();
     private long usedBytes;
 
+    /** Lets the parsing of one schema take a third of the heap. */
     public ParsedSchemas(long capacityBytes) {
+        this(capacityBytes, Runtime.getRuntime().maxMemory() / 3);
+    }
+
+    ParsedSchemas(long capacityBytes, long maxParseBytes) {
         this.capacityBytes = capacityBytes;
+        this.maxParseBytes = maxParseBytes;
     }
 
     public Optional<ParsedSchema> cached(StoredSchema schema) {
-        return Optional.ofNullable(cache.get(schema));
+        return Optional.ofNullable(cache.get(schema)).map(Entry::parsed);
     }
 
     /** Takes long unless the schema is cached. Throws a {@link RegistryException} if its text or a reference is unusable. */
     public ParsedSchema get(RegistryState state, StoredSchema schema) {
-        ParsedSchema known = cache.get(schema);
-        if (known != null) {
-            return known;
-        }
-        Map<String, String> referenced = referencedTexts(state, schema.context(), schema.content());
-        ParsedSchema parsed = parse(schema.content(), referenced, false);
-        add(new Entry(schema, ENTRY_BYTES + EXPANSION * (schema.text().length() + chars(referenced))), parsed);
-        return parsed;
+        return cached(schema).orElseGet(() -> work(() -> load(state, schema)));
     }
 
-    private synchronized void add(Entry entry, ParsedSchema parsed) {
-        if (cache.putIfAbsent(entry.schema(), parsed) == null) {
+    /** Runs work that calls {@link #load} or {@link #parse}. From its first large schema to its end, other such work waits. */
+    <T> T work(Supplier<T> work) {
+        try {
+            return work.get();
+        } finally {
+            if (largeWork.isHeldByCurrentThread()) {
+                largeWork.unlock();
+            }
+        }
+    }
+
+    @SuppressWarnings("LockNotBeforeTry") // work() releases it
+    private void awaitTurn() {
+        if (!largeWork.isHeldByCurrentThread()) {
+            largeWork.lock();
+        }
+    }
+
+    /** Returns a stored schema, within {@link #work}. */
+    ParsedSchema load(RegistryState state, StoredSchema schema) {
+        return entry(state, schema).parsed();
+    }
+
+    /** Like {@link #load}, and counts the work whether or not the schema is cached, so that the cache changes no verdict. */
+    ParsedSchema load(RegistryState state, StoredSchema schema, CompatibilityCheck check) {
+        Entry entry = entry(state, schema);
+        check.addParse(entry.peakBytes());
+        return entry.parsed();
+    }
+
+    private Entry entry(RegistryState state, StoredSchema schema) {
+        Entry entry = cache.get(schema);
+        if (entry == null) {
+            ParseBudget budget = new ParseBudget(maxParseBytes, this::awaitTurn);
+            ParsedSchema parsed = parse(state, schema.context(), schema.content(), SchemaParser.Mode.STORED, budget);
+            entry = new Entry(schema, parsed, budget.usedBytes(), budget.isLarge());
+            add(entry);
+        } else if (entry.isLarge()) {
+            awaitTurn();
+        }
+        return entry;
+    }
+
+    private synchronized void add(Entry entry) {
+        if (cache.putIfAbsent(entry.schema(), entry) == null) {
             oldestFirst.add(entry);
             usedBytes += entry.bytes();
         }
@@ -63,14 +120,19 @@ public final class ParsedSchemas {
         }
     }
 
-    /** Parses a schema of a request. */
-    static ParsedSchema parse(RegistryState state, String context, SchemaContent content, boolean validate) {
-        return parse(content, referencedTexts(state, context, content), validate);
+    /** Parses a schema of a request, within {@link #work}. Its limit is a little lower, because the stored text may be longer. */
+    ParsedSchema parse(RegistryState state, String context, SchemaContent content, SchemaParser.Mode mode) {
+        return parse(
+                state, context, content, mode, new ParseBudget(maxParseBytes - maxParseBytes / 16, this::awaitTurn));
     }
 
-    private static ParsedSchema parse(SchemaContent content, Map<String, String> referenced, boolean validate) {
+    private static ParsedSchema parse(
+            RegistryState state, String context, SchemaContent content, SchemaParser.Mode mode, ParseBudget budget) {
         try {
-            return SchemaParser.parse(content.type(), content.text(), referenced, validate);
+            return SchemaParser.parse(
+                    content.type(), content.text(), referencedTexts(state, context, content), mode, budget);
+        } catch (SchemaTooLargeException large) {
+            throw RegistryError.TOO_LARGE.because("The schema is too large: " + large.getMessage());
         } catch (InvalidSchemaException invalid) {
             throw RegistryError.INVALID_SCHEMA.because("Invalid schema: " + invalid.getMessage());
         }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -13,6 +14,7 @@ import java.util.UUID;
 public final class RecordReplay {
 
     private static final String HIGHEST_IDS = "highestIds";
+    private static final String COUNTS_MAP_ENTRIES = "countsMapEntries";
     private static final int MD5_BYTES = 16;
 
     private RecordReplay() {}
@@ -38,21 +40,24 @@ public final class RecordReplay {
         } else {
             state.setValue(key, null);
         }
+        if (key.type() == RecordKey.Type.CONFIG) {
+            state.setAlias(key.subject(), "");
+        }
     }
 
     private static void set(RegistryState state, RecordKey key, ObjectNode value, long timeMs) {
         switch (key.type()) {
             case SCHEMA -> setSchema(state, key, value, timeMs);
-            case CONFIG, MODE -> state.setValue(key, RegistryJson.text(value));
+            case CONFIG -> {
+                state.setValue(key, RegistryJson.text(value));
+                state.setAlias(key.subject(), value.path(SubjectSettings.ALIAS).asText(""));
+            }
+            case MODE -> state.setValue(key, RegistryJson.text(value));
             case DELETE_SUBJECT -> {
                 state.softDelete(key.subject(), RegistryJson.integer(value, "version"));
                 state.setValue(key, "");
             }
-            case CLEAR_SUBJECT ->
-                state.allVersions()
-                        .filter(it -> it.deleted() && SubjectName.covers(key.subject(), it.subject()))
-                        .toList()
-                        .forEach(state::remove);
+            case CLEAR_SUBJECT -> state.removeSoftDeleted(key.subject());
             case NOOP ->
                 value.path(HIGHEST_IDS)
                         .properties()
@@ -66,7 +71,10 @@ public final class RecordReplay {
         int id = RegistryJson.integer(value, "id");
         state.raiseHighestId(context, id); // also if the rest is unreadable: records may have this id
         SchemaContent content = SchemaContent.of(value);
-        StoredSchema schema = new StoredSchema(context, id, storedGuid(value).orElseGet(content::guid), content);
+        UUID implied = SchemaGuids.implied(content);
+        List<UUID> guids = List.of(storedGuid(value).orElse(implied), implied, SchemaGuids.confluent(content, value));
+        StoredSchema schema = new StoredSchema(
+                context, id, guids, content, value.path(COUNTS_MAP_ENTRIES).asBoolean());
         state.put(key.subject(), key.version(), schema, value.path("deleted").asBoolean(), timeMs);
     }
 
@@ -75,7 +83,7 @@ public final class RecordReplay {
         try {
             return Optional.of(Base64.getDecoder().decode(RegistryJson.string(value, "md5")))
                     .filter(md5 -> md5.length == MD5_BYTES)
-                    .map(SchemaContent::guid);
+                    .map(SchemaGuids::of);
         } catch (IllegalArgumentException notBase64) {
             return Optional.empty();
         }
@@ -89,11 +97,14 @@ public final class RecordReplay {
                 .put("version", version.version())
                 .put("id", schema.id());
         UUID guid = schema.guid();
-        if (!guid.equals(schema.content().guid())) {
+        if (!guid.equals(SchemaGuids.implied(schema.content()))) {
             ByteBuffer md5 = ByteBuffer.allocate(MD5_BYTES)
                     .putLong(guid.getMostSignificantBits())
                     .putLong(guid.getLeastSignificantBits());
             value.put("md5", Base64.getEncoder().encodeToString(md5.array()));
+        }
+        if (schema.countsMapEntries()) {
+            value.put(COUNTS_MAP_ENTRIES, true);
         }
         return RecordKey.of(version).with(schema.content().addTo(value).put("deleted", version.deleted()));
     }

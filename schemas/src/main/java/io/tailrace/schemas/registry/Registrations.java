@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.schemas.SchemaType;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,28 +27,57 @@ final class Registrations {
             throw RegistryError.INVALID_SUBJECT.because("'" + subject + "' names a context, and no subject in it");
         }
         ObjectNode body = call.body();
-        SchemaOffer offer = SchemaOffer.of(call, body);
+        boolean imports = call.settings().mode() == SubjectSettings.Mode.IMPORT;
+        List<SubjectVersion> live = call.state().liveVersions(subject);
+        SchemaOffer offer = new SchemaOffer(call, imports || live.isEmpty() ? body : withSchema(body, live.getLast()));
         int id = RegistryJson.integer(body, "id");
         int version = RegistryJson.integer(body, "version");
-        List<SubjectVersion> candidates = call.state().liveVersions(subject).stream()
+        boolean asLatest = version == RegistryCall.LATEST && !imports;
+        List<SubjectVersion> candidates = live.stream()
                 .filter(it -> (id <= 0 || it.schema().id() == id) && (version <= 0 || it.version() == version))
+                .filter(it -> !asLatest || (it.equals(live.getLast()) && !hasLegacyIndexes(call, it)))
                 .toList();
-        Optional<SubjectVersion> known = offer.findIn(call, candidates);
+        Optional<SubjectVersion> known = offer.findRegistered(candidates);
         if (known.isPresent()) {
-            return RegistryDecision.respond(SchemaBodies.registered(call, known.get()));
+            return RegistryDecision.respond(SchemaBodies.registered(call, known.get(), offer.isDescriptor()));
         }
         call.settings().requireWritable();
         Set<String> contexts = call.state().highestIds().keySet();
         if (contexts.size() >= MAX_CONTEXTS && !contexts.contains(SubjectName.contextOf(subject))) {
             throw RegistryError.NOT_PERMITTED.because("The registry has its limit of " + MAX_CONTEXTS + " contexts");
         }
-        SubjectVersion added = call.settings().mode() == SubjectSettings.Mode.IMPORT
-                ? imported(call, offer, id, version)
-                : checked(call, offer, id, version);
+        SubjectVersion added = imports ? imported(call, offer, body, id, version) : checked(call, offer, id, version);
         RegistryRecord record = RecordReplay.recordOf(added);
         call.requireRoom(record);
         return RegistryDecision.change(
-                "REGISTER_SCHEMA", subject, List.of(record), SchemaBodies.registered(call, added));
+                "REGISTER_SCHEMA",
+                subject,
+                List.of(record),
+                SchemaBodies.registered(call, added, offer.isDescriptor()));
+    }
+
+    /** A request with only metadata or rules applies them to the latest schema. */
+    private static ObjectNode withSchema(ObjectNode body, SubjectVersion latest) {
+        boolean hasContract = body.hasNonNull(DataContract.METADATA) || body.hasNonNull(DataContract.RULE_SET);
+        if (!hasContract
+                || body.path("schema").isContainerNode()
+                || !body.path("schema").asText("").isBlank()) {
+            return body;
+        }
+        return latest.schema()
+                .content()
+                .withContract("", "")
+                .addTo(body.deepCopy().without(List.of("schemaType", "references")));
+    }
+
+    /** The version -1 replaces such a schema by one on whose message indexes all clients agree. */
+    private static boolean hasLegacyIndexes(RegistryCall call, SubjectVersion version) {
+        try {
+            return version.schema().type() == SchemaType.PROTOBUF
+                    && call.parsed().load(call.state(), version.schema()).hasLegacyIndexes();
+        } catch (RegistryException unusable) {
+            return false; // the compatibility check reports it
+        }
     }
 
     private static SubjectVersion checked(RegistryCall call, SchemaOffer offer, int id, int version) {
@@ -59,42 +91,70 @@ final class Registrations {
             throw RegistryError.INVALID_SCHEMA.because(
                     "The request has the version " + version + ", and the next version is " + next);
         }
-        offer.validate(call);
+        offer.validate();
+        SchemaContent inherited = offer.inherited();
+        SchemaContent content = version == RegistryCall.LATEST || DataContract.hasVersion(inherited)
+                ? DataContract.withVersion(inherited, next)
+                : inherited;
         CompatibilityLevel level = call.settings().level();
-        List<String> problems = level.problems(call, offer, call.state().liveVersions(subject));
+        List<String> problems = problems(call, offer, content, call.state().liveVersions(subject));
         if (!problems.isEmpty()) {
             throw RegistryError.INCOMPATIBLE.because(
                     "Schema being registered is incompatible with an earlier schema for subject \"" + subject
                             + "\" at level " + level + ". " + String.join("; ", problems));
         }
-        return new SubjectVersion(subject, next, storedOrNew(call, offer), false, 0);
+        StoredSchema schema = offer.findInContext(content).orElseGet(() -> {
+            String context = SubjectName.contextOf(subject);
+            int newId = after(call.state().highestIds().getOrDefault(context, 0), "id");
+            UUID guid = SchemaGuids.confluent(content, content.addTo(RegistryJson.object()));
+            return new StoredSchema(context, newId, List.of(guid), content, offer.countsMapEntries());
+        });
+        return new SubjectVersion(subject, next, schema, false, 0);
     }
 
-    /** Equal schemas share an id in all subjects of a context. */
-    private static StoredSchema storedOrNew(RegistryCall call, SchemaOffer offer) {
-        String context = SubjectName.contextOf(call.subject());
-        UUID guid = offer.content().guid();
-        return call.state().byGuid(guid).stream()
-                .filter(it -> it.context().equals(context) && it.content().equals(offer.content()))
-                .findFirst()
-                .orElseGet(() -> {
-                    int id = after(call.state().highestIds().getOrDefault(context, 0), "id");
-                    return new StoredSchema(context, id, guid, offer.content());
-                });
+    /** Returns why a schema cannot follow these versions under the subject's settings; empty if it can. */
+    private static List<String> problems(
+            RegistryCall call, SchemaOffer offer, SchemaContent content, List<SubjectVersion> earlier) {
+        List<String> problems = new ArrayList<>();
+        if (call.settings().isSet(SubjectSettings.VALIDATE_FIELDS)) {
+            Set<String> reserved = DataContract.reservedFields(content);
+            Set<String> before = earlier.isEmpty()
+                    ? Set.of()
+                    : DataContract.reservedFields(earlier.getLast().schema().content());
+            before.stream()
+                    .filter(name -> !reserved.contains(name))
+                    .forEach(name -> problems.add("The new metadata no longer reserves the field '" + name + "'"));
+            reserved.stream()
+                    .filter(offer.parsed().fieldNames()::contains)
+                    .forEach(name -> problems.add("The field '" + name + "' is reserved by the metadata"));
+        }
+        String group = call.settings().config().path(SubjectSettings.GROUP).asText("");
+        String own = DataContract.property(content, group);
+        List<SubjectVersion> inGroup = earlier.stream()
+                .filter(it -> group.isEmpty()
+                        || DataContract.property(it.schema().content(), group).equals(own))
+                .toList();
+        problems.addAll(call.settings().level().problems(call, offer, inGroup));
+        return problems;
     }
 
-    private static SubjectVersion imported(RegistryCall call, SchemaOffer offer, int id, int wantedVersion) {
+    /** Stores a text as it was sent, because its GUID is the hash of that text. */
+    private static SubjectVersion imported(
+            RegistryCall call, SchemaOffer offer, JsonNode body, int id, int wantedVersion) {
         String subject = call.subject();
         if (id <= 0) {
             throw RegistryError.NOT_PERMITTED.because(
                     "Subject '" + subject + "' is in import mode, so the request must have an id");
         }
         String context = SubjectName.contextOf(subject);
-        SchemaContent content = offer.content();
+        SchemaContent content =
+                offer.isDescriptor() || call.flag(SubjectSettings.NORMALIZE) ? offer.content() : offer.sent();
         StoredSchema schema = call.state()
                 .inContext(context, id)
-                .orElseGet(() -> new StoredSchema(context, id, content.guid(), content));
-        if (!schema.content().equals(content) && !schema.content().equals(offer.sent())) {
+                .orElseGet(() ->
+                        new StoredSchema(context, id, List.of(SchemaGuids.confluent(content, body)), content, false));
+        if (offer.findRegistered(List.of(new SubjectVersion(subject, wantedVersion, schema, false, 0)))
+                .isEmpty()) {
             throw RegistryError.NOT_PERMITTED.because("The id " + id + " belongs to another schema");
         }
         int version = wantedVersion > 0 ? wantedVersion : nextVersion(call);
@@ -124,8 +184,8 @@ final class Registrations {
     static RegistryDecision lookUp(RegistryCall call) {
         call.require(RegistryRights.Operation.DESCRIBE);
         List<SubjectVersion> versions = call.versions(call.flag("deleted"));
-        SubjectVersion found = SchemaOffer.of(call, call.body())
-                .findIn(call, versions)
+        SubjectVersion found = new SchemaOffer(call, call.body())
+                .lookUp(versions)
                 .orElseThrow(() ->
                         RegistryError.SCHEMA_NOT_FOUND.because("Schema not found in subject '" + call.subject() + "'"));
         return RegistryDecision.respond(SchemaBodies.version(call, found));
@@ -149,9 +209,9 @@ final class Registrations {
     }
 
     private static RegistryDecision check(RegistryCall call, List<SubjectVersion> earlier) {
-        SchemaOffer offer = SchemaOffer.of(call, call.body());
-        offer.validate(call);
-        List<String> problems = call.settings().level().problems(call, offer, earlier);
+        SchemaOffer offer = new SchemaOffer(call, call.body());
+        offer.validate();
+        List<String> problems = problems(call, offer, offer.inherited(), earlier);
         ObjectNode result = RegistryJson.object().put("is_compatible", problems.isEmpty());
         if (call.flag("verbose")) {
             ArrayNode messages = result.putArray("messages");

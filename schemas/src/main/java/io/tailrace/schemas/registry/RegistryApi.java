@@ -2,6 +2,7 @@
 package io.tailrace.schemas.registry;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,6 +39,9 @@ public final class RegistryApi {
     /** A text exists as string, JSON and bytes. */
     private static final int COPIES = 3;
 
+    /** Tools choose their features by the release of Confluent's API. */
+    private static final String VERSION = "{\"version\":\"8.1.0\",\"commitId\":\"tailrace\"}";
+
     private final ParsedSchemas parsed;
     private final long capacityBytes;
     private final List<Route> routes;
@@ -57,6 +61,7 @@ public final class RegistryApi {
                 route("DELETE /subjects/*/versions/*", SubjectDeletions::version),
                 route("GET /subjects/*/versions/*/schema", SubjectReads::text),
                 route("GET /subjects/*/versions/*/referencedby", SubjectReads::referencedBy),
+                route("GET /subjects/*/metadata", SubjectReads::byMetadata),
                 route("GET /schemas", SubjectReads::schemas),
                 route("GET /schemas/types", call -> RegistryDecision.respond("[\"JSON\",\"PROTOBUF\",\"AVRO\"]")),
                 route("GET /schemas/ids/*", SchemaReads::schema),
@@ -64,6 +69,7 @@ public final class RegistryApi {
                 route("GET /schemas/ids/*/subjects", SchemaReads::subjects),
                 route("GET /schemas/ids/*/versions", SchemaReads::versions),
                 route("GET /schemas/guids/*", SchemaReads::byGuid),
+                route("GET /schemas/guids/*/ids", SchemaReads::idsByGuid),
                 route("POST /compatibility/subjects/*/versions", Registrations::checkSubject),
                 route("POST /compatibility/subjects/*/versions/*", Registrations::checkVersion),
                 route("GET /config", SettingRequests::config),
@@ -81,6 +87,7 @@ public final class RegistryApi {
                 route("GET /contexts", SubjectReads::contexts),
                 // New serializers ask this first, and stop at any other response.
                 route("GET /associations/resources/*/*", call -> RegistryDecision.respond("[]")),
+                route("GET /v1/metadata/version", call -> RegistryDecision.respond(VERSION)),
                 route("GET /v1/metadata/id", call -> identity(clusterId.get())));
     }
 
@@ -101,9 +108,17 @@ public final class RegistryApi {
                 .findFirst()
                 .orElseThrow(() -> RegistryError.METHOD_NOT_ALLOWED.because("This path takes only "
                         + matching.stream().map(Route::method).collect(Collectors.joining(", "))));
-        return route.handler()
-                .apply(new RegistryCall(
-                        state, parsed, rights, request, context(request), route.places(path), capacityBytes));
+        List<String> places = new ArrayList<>(route.places(path));
+        if (route.pattern().contains("subjects")
+                && route.pattern().indexOf("subjects") + 1 == route.pattern().indexOf("*")) {
+            String named = SubjectName.in(context(request), places.getFirst());
+            String target = state.resolve(named);
+            if (!target.equals(named)) {
+                places.set(0, ":" + SubjectName.contextOf(target) + ":" + SubjectName.plain(target));
+            }
+        }
+        RegistryCall call = new RegistryCall(state, parsed, rights, request, context(request), places, capacityBytes);
+        return parsed.work(() -> route.handler().apply(call));
     }
 
     /** Whether a successful response never changes, so that a node need not catch up before it. */
@@ -112,11 +127,11 @@ public final class RegistryApi {
         return request.isGet() && path.size() == 3 && path.getFirst().equals("schemas");
     }
 
-    /** Returns about the heap that a request and its response take. */
+    /** Returns about the heap that the texts of a request and its response take. {@link ParsedSchemas} limits the heap for parsing. */
     public static long heapBytes(RegistryState state, RegistryRequest request) {
         List<String> path = pathInContext(request);
         long responseBytes = path.size() == 1 && request.isGet()
-                ? Math.min(state.sizeBytes(), SchemaBodies.MAX_LIST_CHARS)
+                ? Math.min(state.sizeBytes(), path.contains("schemas") ? Long.MAX_VALUE : SchemaBodies.LIST_CHARS)
                 : state.largestBytes();
         return REQUEST_BYTES + COPIES * (responseBytes + request.body().length());
     }

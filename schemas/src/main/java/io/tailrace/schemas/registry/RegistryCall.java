@@ -67,7 +67,7 @@ record RegistryCall(
     }
 
     ObjectNode body() {
-        return RegistryJson.parse(request.body());
+        return RegistryJson.parseRequest(request.body());
     }
 
     SubjectSettings settings() {

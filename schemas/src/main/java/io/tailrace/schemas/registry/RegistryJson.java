@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -15,6 +18,16 @@ final class RegistryJson {
 
     private static final ObjectMapper MAPPER =
             new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+    /** Far more than references, metadata and rules need. The tree of a longer body could fill a small heap. */
+    private static final int MAX_REQUEST_TOKENS = 100_000;
+
+    private static final ObjectMapper REQUESTS = new ObjectMapper(JsonFactory.builder()
+                    .streamReadConstraints(StreamReadConstraints.builder()
+                            .maxTokenCount(MAX_REQUEST_TOKENS)
+                            .build())
+                    .build())
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     private RegistryJson() {}
 
@@ -36,11 +49,21 @@ final class RegistryJson {
 
     /** @throws RegistryException if the text is not a JSON object */
     static ObjectNode parse(String text) {
+        return parse(MAPPER, text);
+    }
+
+    static ObjectNode parseRequest(String body) {
+        return parse(REQUESTS, body);
+    }
+
+    private static ObjectNode parse(ObjectMapper mapper, String text) {
         try {
-            if (MAPPER.readTree(text) instanceof ObjectNode object) {
+            if (mapper.readTree(text) instanceof ObjectNode object) {
                 return object;
             }
             throw RegistryError.BAD_REQUEST.because("A JSON object is expected");
+        } catch (StreamConstraintsException large) {
+            throw RegistryError.TOO_LARGE.because("The JSON has too many values, or is nested too deeply");
         } catch (JsonProcessingException malformed) {
             throw RegistryError.BAD_REQUEST.because("The JSON is malformed: " + malformed.getOriginalMessage());
         }

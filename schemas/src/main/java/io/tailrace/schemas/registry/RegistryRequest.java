@@ -5,8 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLDecoder;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP request to the registry. Nodes forward it, so new components go at the end.
@@ -16,6 +19,44 @@ import java.util.Map;
  */
 public record RegistryRequest(
         String method, List<String> path, Map<String, String> query, String body, boolean acceptsNewFields) {
+
+    /** The key in {@code query} for the value of {@link #CLIENT_HEADER}. Nodes of earlier releases forward and ignore it. */
+    private static final String CLIENT = ":client";
+
+    /** The header in which Confluent's clients send their language and version. */
+    public static final String CLIENT_HEADER = "confluent-client-version";
+
+    /**
+     * Returns the {@code query} of a request. The second value of a parameter {@code key} is under {@code key:1}, and so on.
+     *
+     * @param client the value of {@link #CLIENT_HEADER}
+     */
+    public static Map<String, String> query(Iterable<Map.Entry<String, String>> parameters, @Nullable String client) {
+        Map<String, String> query = new HashMap<>();
+        Map<String, Integer> counts = new HashMap<>();
+        parameters.forEach(
+                it -> query.put(repeated(it.getKey(), counts.merge(it.getKey(), 1, Integer::sum) - 1), it.getValue()));
+        if (client != null) {
+            query.put(CLIENT, client);
+        }
+        return query;
+    }
+
+    private static String repeated(String name, int index) {
+        return index == 0 ? name : name + ":" + index;
+    }
+
+    /** Returns all values of a parameter. */
+    List<String> values(String name) {
+        return IntStream.iterate(0, i -> query.containsKey(repeated(name, i)), i -> i + 1)
+                .mapToObj(i -> query.get(repeated(name, i)))
+                .toList();
+    }
+
+    /** Confluent's JavaScript client differs from its others: it does not count map entry types in a message index. */
+    boolean isFromJavaScript() {
+        return query.getOrDefault(CLIENT, "").startsWith("javascript/");
+    }
 
     /**
      * Splits a percent-encoded path. A plus sign stays a plus sign.

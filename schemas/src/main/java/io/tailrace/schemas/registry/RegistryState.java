@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -18,22 +19,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The registry's state, built from the records of {@code _schemas}. One thread at a time changes it, through {@link RecordReplay}. Any thread
- * may read it without a lock.
+ * may read it.
  */
 public final class RegistryState {
 
     /** Estimates of the heap that an entry takes beside its texts. */
-    private static final int SCHEMA_BYTES = 280;
+    private static final int SCHEMA_BYTES = 400;
 
     private static final int ENTRY_BYTES = 160;
 
     private record Id(String context, int id) {}
 
-    /** Oldest version first; no list is empty or changed. */
-    private final Map<String, List<SubjectVersion>> subjects = new ConcurrentHashMap<>();
+    /** Each entry has at least one version, except while its first is added. */
+    private final Map<String, SubjectVersions> subjects = new ConcurrentHashMap<>();
 
     private final Map<Id, StoredSchema> byId = new ConcurrentHashMap<>();
-    private final Map<UUID, List<StoredSchema>> byGuid = new ConcurrentHashMap<>();
+    private final Map<UUID, Queue<StoredSchema>> byGuid = new ConcurrentHashMap<>();
+
+    /** The subject that each alias stands for. */
+    private final Map<String, String> aliases = new ConcurrentHashMap<>();
 
     /** By context. An entry never falls and is never removed. */
     private final Map<String, Integer> highestIds = new ConcurrentHashMap<>();
@@ -66,7 +70,8 @@ public final class RegistryState {
     }
 
     private boolean isOf(String subject, StoredSchema schema) {
-        return versions(SubjectName.in(schema.context(), subject)).stream().anyMatch(it -> it.schema() == schema);
+        return versions(resolve(SubjectName.in(schema.context(), subject))).stream()
+                .anyMatch(it -> it.schema() == schema);
     }
 
     Optional<StoredSchema> inContext(String context, int id) {
@@ -75,12 +80,28 @@ public final class RegistryState {
 
     /** Returns the schemas with this GUID, of all contexts. */
     public List<StoredSchema> byGuid(UUID guid) {
-        return byGuid.getOrDefault(guid, List.of());
+        Queue<StoredSchema> schemas = byGuid.get(guid);
+        return schemas == null ? List.of() : List.copyOf(schemas);
+    }
+
+    /** Returns the subject that an alias stands for, or the name itself. An alias of an alias is not followed. */
+    public String resolve(String subject) {
+        return aliases.getOrDefault(subject, subject);
+    }
+
+    /** Returns these subjects and their aliases. */
+    public Stream<String> withAliases(Set<String> subjects) {
+        return Stream.concat(
+                subjects.stream(),
+                aliases.entrySet().stream()
+                        .filter(it -> subjects.contains(it.getValue()))
+                        .map(Map.Entry::getKey));
     }
 
     /** Returns all versions of a subject, oldest first, also soft-deleted ones. */
     public List<SubjectVersion> versions(String subject) {
-        return subjects.getOrDefault(subject, List.of());
+        SubjectVersions versions = subjects.get(subject);
+        return versions == null ? List.of() : versions.list();
     }
 
     /** Returns the versions that are not deleted, oldest first. */
@@ -89,12 +110,16 @@ public final class RegistryState {
     }
 
     Optional<SubjectVersion> version(String subject, int version) {
-        return versions(subject).stream().filter(it -> it.version() == version).findFirst();
+        return Optional.ofNullable(subjects.get(subject)).map(versions -> versions.get(version));
     }
 
     /** Returns the versions of all subjects, in no order. */
     public Stream<SubjectVersion> allVersions() {
-        return subjects.values().stream().flatMap(List::stream);
+        return subjects.values().stream().flatMap(versions -> versions.list().stream());
+    }
+
+    Stream<StoredSchema> allSchemas() {
+        return byId.values().stream();
     }
 
     /** Returns the contexts that have ever had a schema, in order. */
@@ -136,39 +161,44 @@ public final class RegistryState {
         if (schema.addUses(1) == 1) {
             index(schema);
         }
-        List<SubjectVersion> versions = new ArrayList<>(versions(subject));
-        String shared = versions.isEmpty() ? subject : versions.getFirst().subject();
-        Optional<SubjectVersion> replaced = version(subject, version);
-        replaced.ifPresent(versions::remove);
-        versions.add(new SubjectVersion(shared, version, schema, deleted, timeMs));
-        versions.sort(Comparator.comparingInt(SubjectVersion::version));
-        subjects.put(shared, List.copyOf(versions));
+        SubjectVersion replaced =
+                subjects.computeIfAbsent(subject, SubjectVersions::new).put(version, schema, deleted, timeMs);
         sizeBytes.addAndGet(ENTRY_BYTES + subject.length());
-        replaced.ifPresent(this::release);
+        if (replaced != null) {
+            release(replaced);
+        }
     }
 
     void softDelete(String subject, int upToVersion) {
-        subjects.computeIfPresent(subject, (any, versions) -> versions.stream()
-                .map(it -> it.version() <= upToVersion ? it.softDeleted() : it)
-                .toList());
+        SubjectVersions versions = subjects.get(subject);
+        if (versions != null) {
+            versions.softDelete(upToVersion);
+        }
     }
 
     void remove(SubjectVersion version) {
-        List<SubjectVersion> rest = versions(version.subject()).stream()
-                .filter(it -> it.version() != version.version())
-                .toList();
-        if (rest.isEmpty()) {
-            subjects.remove(version.subject());
-        } else {
-            subjects.put(version.subject(), rest);
-        }
+        subjects.computeIfPresent(version.subject(), (any, versions) -> {
+            versions.remove(version.version());
+            return versions.isEmpty() ? null : versions;
+        });
         release(version);
+    }
+
+    /** Removes the soft-deleted versions of a subject or a whole context. */
+    void removeSoftDeleted(String scope) {
+        Stream<String> names = SubjectName.plain(scope).isEmpty() ? subjects.keySet().stream() : Stream.of(scope);
+        names.filter(name -> SubjectName.covers(scope, name))
+                .map(subjects::get)
+                .filter(Objects::nonNull)
+                .flatMap(versions -> versions.softDeleted().stream())
+                .toList()
+                .forEach(this::remove);
     }
 
     private void index(StoredSchema schema) {
         raiseHighestId(schema.context(), schema.id());
-        byGuid.merge(schema.guid(), List.of(schema), (known, added) -> Stream.concat(known.stream(), added.stream())
-                .toList());
+        schema.guids().forEach(guid -> byGuid.computeIfAbsent(guid, any -> new ConcurrentLinkedQueue<>())
+                .add(schema));
         byId.put(new Id(schema.context(), schema.id()), schema);
         sizeBytes.addAndGet(SCHEMA_BYTES + schema.content().sizeBytes());
         largestBytes.accumulateAndGet(schema.content().sizeBytes(), Math::max);
@@ -179,11 +209,11 @@ public final class RegistryState {
         sizeBytes.addAndGet(-(ENTRY_BYTES + version.subject().length()));
         if (schema.addUses(-1) == 0) {
             byId.remove(new Id(schema.context(), schema.id()), schema);
-            byGuid.computeIfPresent(
-                    schema.guid(),
-                    (any, known) -> known.size() == 1
-                            ? null
-                            : known.stream().filter(it -> it != schema).toList());
+            schema.guids()
+                    .forEach(guid -> byGuid.computeIfPresent(guid, (any, known) -> {
+                        known.remove(schema);
+                        return known.isEmpty() ? null : known;
+                    }));
             sizeBytes.addAndGet(-(SCHEMA_BYTES + schema.content().sizeBytes()));
         }
     }
@@ -196,6 +226,15 @@ public final class RegistryState {
     void setValue(RecordKey key, @Nullable String value) {
         String old = value == null ? values.remove(key) : values.put(key, value);
         sizeBytes.addAndGet(entryBytes(key, value) - entryBytes(key, old));
+    }
+
+    /** @param alias empty to remove it */
+    void setAlias(String subject, String alias) {
+        if (alias.isEmpty() || SubjectName.plain(subject).isEmpty()) {
+            aliases.remove(subject);
+        } else {
+            aliases.put(subject, SubjectName.in(SubjectName.contextOf(subject), alias));
+        }
     }
 
     /** Notes whether the topic has a record under another spelling of a key. */

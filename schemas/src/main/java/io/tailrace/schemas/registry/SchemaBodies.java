@@ -3,6 +3,7 @@ package io.tailrace.schemas.registry;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.schemas.ParsedSchema;
 import io.tailrace.schemas.SchemaType;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -10,16 +11,21 @@ import java.util.stream.Stream;
 /** Schemas and lists as responses have them. */
 final class SchemaBodies {
 
-    /** Of a list; a client pages through a longer one. */
-    static final int MAX_LIST_CHARS = 4 << 20;
+    /** A list may have this length, or a third of the registry's capacity if that is more. A client pages through a longer one. */
+    static final int LIST_CHARS = 4 << 20;
 
     private SchemaBodies() {}
 
-    static ObjectNode registered(RegistryCall call, SubjectVersion version) {
+    /** A client that has sent a descriptor gets one back, because it caches the response and decodes records with it. */
+    static ObjectNode registered(RegistryCall call, SubjectVersion version, boolean asDescriptor) {
         ObjectNode json = RegistryJson.object().put("id", version.schema().id());
-        return call.request().acceptsNewFields()
-                ? add(call, version.schema(), json.put("version", version.version()))
-                : json;
+        if (call.request().acceptsNewFields()) {
+            add(call, version.schema(), json.put("version", version.version()));
+            if (asDescriptor) {
+                json.put("schema", serialized(call, version.schema()));
+            }
+        }
+        return json;
     }
 
     static ObjectNode schema(RegistryCall call, StoredSchema schema) {
@@ -48,24 +54,32 @@ final class SchemaBodies {
     static String text(RegistryCall call, StoredSchema schema) {
         String format = call.parameter("format");
         if (format.equals("serialized") && schema.type() == SchemaType.PROTOBUF) {
-            return call.parsed().get(call.state(), schema).serializedText();
+            return serialized(call, schema);
         }
         if (format.equals("resolved") && schema.type() == SchemaType.AVRO) {
-            return call.parsed().get(call.state(), schema).inlinedText();
+            return call.parsed().load(call.state(), schema).inlinedText();
         }
         return schema.text();
     }
 
-    /** Returns the page of a list that {@code offset} and {@code limit} select. A negative limit means none. */
+    private static String serialized(RegistryCall call, StoredSchema schema) {
+        ParsedSchema parsed = call.parsed().load(call.state(), schema);
+        return schema.countsMapEntries() && call.request().isFromJavaScript()
+                ? parsed.paddedSerializedText()
+                : parsed.serializedText();
+    }
+
+    /** Returns the page of a list that {@code offset} and {@code limit} select. A limit below 1 means none. */
     static <T> RegistryDecision list(RegistryCall call, Stream<T> items, Function<T, JsonNode> form) {
+        long maxChars = Math.clamp(call.capacityBytes() / 3, LIST_CHARS, 256 << 20);
         int limit = count(call, "limit", -1);
         StringBuilder body = new StringBuilder("[");
         items.skip(Math.max(0, count(call, "offset", 0)))
-                .limit(limit < 0 ? Long.MAX_VALUE : limit)
+                .limit(limit <= 0 ? Long.MAX_VALUE : limit)
                 .forEachOrdered(item -> {
                     body.append(body.length() > 1 ? "," : "").append(RegistryJson.text(form.apply(item)));
-                    if (body.length() > MAX_LIST_CHARS) {
-                        throw RegistryError.TOO_LARGE.because("The list has more than " + MAX_LIST_CHARS
+                    if (body.length() > maxChars) {
+                        throw RegistryError.TOO_LARGE.because("The list has more than " + maxChars
                                 + " characters; request parts of it with offset and limit");
                     }
                 });

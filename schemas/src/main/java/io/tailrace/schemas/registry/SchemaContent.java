@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.schemas.registry;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.schemas.SchemaReference;
 import io.tailrace.schemas.SchemaType;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * All that makes two schemas equal.
@@ -23,6 +18,8 @@ import java.util.UUID;
  * @param ruleSet likewise; the registry stores rules, and clients run them
  */
 record SchemaContent(SchemaType type, String text, List<SchemaReference> references, String metadata, String ruleSet) {
+
+    private static final Pattern NUMBERED = Pattern.compile("\\b(\\w++) = (\\d++)");
 
     /** Reads the fields that requests and records share. */
     static SchemaContent of(JsonNode json) {
@@ -55,7 +52,7 @@ record SchemaContent(SchemaType type, String text, List<SchemaReference> referen
         }
     }
 
-    private static String canonical(JsonNode json) {
+    static String canonical(JsonNode json) {
         JsonNode canonical = RegistryJson.canonical(json);
         return canonical.isObject() && !canonical.isEmpty() ? RegistryJson.text(canonical) : "";
     }
@@ -85,33 +82,19 @@ record SchemaContent(SchemaType type, String text, List<SchemaReference> referen
         return new SchemaContent(type, otherText, List.copyOf(otherReferences), metadata, ruleSet);
     }
 
-    /** The MD5 of text, references, metadata and rules. It names a schema; equality is checked on the content. */
-    UUID guid() {
-        MessageDigest md5 = md5();
-        md5.update(text.getBytes(UTF_8));
-        for (SchemaReference reference : references) {
-            md5.update(reference.name().getBytes(UTF_8));
-            md5.update(reference.subject().getBytes(UTF_8));
-            md5.update(ByteBuffer.allocate(Integer.BYTES)
-                    .putInt(reference.version())
-                    .array());
-        }
-        md5.update(metadata.getBytes(UTF_8));
-        md5.update(ruleSet.getBytes(UTF_8));
-        return guid(md5.digest());
+    SchemaContent withContract(String otherMetadata, String otherRuleSet) {
+        return new SchemaContent(type, text, references, otherMetadata, otherRuleSet);
     }
 
-    static UUID guid(byte[] md5) {
-        ByteBuffer bytes = ByteBuffer.wrap(md5);
-        return new UUID(bytes.getLong(), bytes.getLong());
-    }
-
-    private static MessageDigest md5() {
-        try {
-            return MessageDigest.getInstance("MD5");
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java has no MD5, which the GUIDs of schemas need", missing);
-        }
+    /** Returns a hash of the names and numbers in a Protobuf text. It is equal for all layouts of a schema, and needs no parser. */
+    int fingerprint() {
+        return NUMBERED.matcher(text)
+                .results()
+                .filter(found ->
+                        !found.group(1).equals("key") && !found.group(1).equals("value"))
+                .mapToInt(found -> (found.group(1) + "=" + found.group(2)).hashCode())
+                .map(hash -> hash * (hash >>> 7 | 1))
+                .sum();
     }
 
     /** About the heap that it takes. */

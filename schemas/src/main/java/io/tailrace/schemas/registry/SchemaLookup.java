@@ -33,7 +33,7 @@ public interface SchemaLookup {
     /** The same for a GUID. */
     boolean belongsTo(String subject, UUID guid);
 
-    /** Returns the subjects that have this schema, also as a soft-deleted version. Goes through all subjects: keep the result. */
+    /** Returns the subjects that have this schema, also as a soft-deleted version, and their aliases. Goes through all subjects: keep the result. */
     List<String> subjectsOf(StoredSchema schema);
 
     /** Whether the node knows no schema. */

@@ -2,43 +2,94 @@
 package io.tailrace.schemas.registry;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tailrace.schemas.InvalidSchemaException;
 import io.tailrace.schemas.ParsedSchema;
+import io.tailrace.schemas.SchemaParser;
 import io.tailrace.schemas.SchemaReference;
 import io.tailrace.schemas.SchemaType;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
-/**
- * The schema in the body of a request, parsed.
- *
- * @param sent with the client's text
- * @param content with the text that would be stored
- */
-record SchemaOffer(SchemaContent sent, SchemaContent content, ParsedSchema parsed, boolean isNormalized) {
+/** The schema in the body of a request, parsed. It finds the stored schemas that are the same. */
+final class SchemaOffer {
 
-    /** How many of a subject's newest versions are parsed to find a schema that is stored in another form. */
-    private static final int MAX_PARSED_VERSIONS = 100;
+    /** How many stored schemas are parsed to find one that is stored in another form. */
+    private static final int MAX_CANDIDATES = 100;
+
+    private final RegistryCall call;
+    private final JsonNode body;
+    private final String context;
+
+    /** With the client's text. */
+    private final SchemaContent sent;
+
+    /** With the text that would be stored. */
+    private final SchemaContent content;
+
+    private final ParsedSchema parsed;
+    private final Map<List<Boolean>, String> identities = new HashMap<>();
+    private final boolean normalizes;
+
+    /** True if the client's message indexes skip Protobuf's map entry types. */
+    private final boolean skipsMapEntries;
 
     /** Parses without validation: a client must be able to find an old schema that is invalid today. */
-    static SchemaOffer of(RegistryCall call, JsonNode body) {
+    SchemaOffer(RegistryCall call, JsonNode body) {
+        this.call = call;
+        this.body = body;
+        this.context = SubjectName.contextOf(call.subject());
         SchemaContent read = SchemaContent.of(body);
-        String context = SubjectName.contextOf(call.subject());
-        boolean normalize =
-                call.flag(SubjectSettings.NORMALIZE) || call.settings().normalizes();
-        List<SchemaReference> references = new ArrayList<>();
-        read.references().forEach(reference -> references.add(resolve(call, context, reference)));
-        SchemaContent sent = read.with(read.text(), references);
-        ParsedSchema parsed = ParsedSchemas.parse(call.state(), context, sent, false);
-        SchemaContent content = normalize
-                ? sent.with(parsed.normalizedText(), sorted(references))
-                : sent.with(parsed.text(), references);
-        return new SchemaOffer(sent, content, parsed, normalize);
+        List<SchemaReference> references =
+                read.references().stream().map(this::resolve).toList();
+        this.sent = read.with(read.text(), references);
+        this.parsed = call.parsed().parse(call.state(), context, sent, SchemaParser.Mode.LENIENT);
+        this.normalizes =
+                call.flag(SubjectSettings.NORMALIZE) || call.settings().isSet(SubjectSettings.NORMALIZE);
+        // Java's serializer sends a text, and skips the entry types if it asks for normalization. JavaScript's always
+        // skips them.
+        this.skipsMapEntries =
+                isDescriptor() ? call.request().isFromJavaScript() : call.flag(SubjectSettings.NORMALIZE);
+        if (normalizes) {
+            this.content = sent.with(parsed.identity(true, skipsMapEntries), sorted(references));
+        } else {
+            this.content = sent.with(
+                    skipsMapEntries && hasEntryBeforeMessage() ? parsed.identity(false, true) : parsed.text(),
+                    references);
+        }
+    }
+
+    SchemaContent sent() {
+        return sent;
+    }
+
+    SchemaContent content() {
+        return content;
+    }
+
+    ParsedSchema parsed() {
+        return parsed;
+    }
+
+    /** A descriptor in base64 has full type names, whatever its source file had. Only its normal form matches the text of that file. */
+    boolean isDescriptor() {
+        return sent.type() == SchemaType.PROTOBUF && sent.text().indexOf(' ') < 0;
+    }
+
+    /** See {@link StoredSchema#countsMapEntries}. */
+    boolean countsMapEntries() {
+        return !skipsMapEntries && hasEntryBeforeMessage();
+    }
+
+    private boolean hasEntryBeforeMessage() {
+        return sent.type() == SchemaType.PROTOBUF && !identity(false, false).equals(identity(false, true));
     }
 
     /** Replaces the version -1 by the latest one. */
-    private static SchemaReference resolve(RegistryCall call, String context, SchemaReference reference) {
+    private SchemaReference resolve(SchemaReference reference) {
         String subject = SubjectName.in(context, reference.subject());
         List<SubjectVersion> live = call.state().liveVersions(subject);
         int version = reference.version() == RegistryCall.LATEST && !live.isEmpty()
@@ -56,57 +107,151 @@ record SchemaOffer(SchemaContent sent, SchemaContent content, ParsedSchema parse
     }
 
     /** Rejects a schema that must not be stored as a new one. */
-    void validate(RegistryCall call) {
-        String context = SubjectName.contextOf(call.subject());
+    void validate() {
         for (SchemaReference reference : sent.references()) {
-            List<SubjectVersion> live = call.state().liveVersions(SubjectName.in(context, reference.subject()));
-            if (live.stream().noneMatch(target -> target.version() == reference.version())) {
+            if (call.state()
+                    .version(SubjectName.in(context, reference.subject()), reference.version())
+                    .filter(it -> !it.deleted())
+                    .isEmpty()) {
                 throw ParsedSchemas.missing(reference);
             }
         }
-        ParsedSchemas.parse(call.state(), context, sent, true);
+        if (call.settings().validates(sent.type())) {
+            call.parsed().parse(call.state(), context, sent, SchemaParser.Mode.STRICT);
+        }
     }
 
-    /** Returns the newest of these versions that has this schema. */
-    Optional<SubjectVersion> findIn(RegistryCall call, List<SubjectVersion> versions) {
-        List<SubjectVersion> newestFirst = versions.reversed();
-        return newestFirst.stream()
+    /** Returns the content of a new version: metadata and rules that the request omits come from the latest version, and the settings add theirs. */
+    SchemaContent inherited() {
+        List<SubjectVersion> live = call.state().liveVersions(call.subject());
+        SchemaContent latest =
+                live.isEmpty() ? content : live.getLast().schema().content();
+        SchemaContent own = content.withContract(
+                (body.hasNonNull(DataContract.METADATA) ? content : latest).metadata(),
+                (body.hasNonNull(DataContract.RULE_SET) ? content : latest).ruleSet());
+        return DataContract.withSettings(own, call.settings().config());
+    }
+
+    /** Returns the newest of these versions that has the schema, for a registration. */
+    Optional<SubjectVersion> findRegistered(List<SubjectVersion> versions) {
+        boolean mustInherit =
+                call.settings().addsToContract() && call.settings().mode() != SubjectSettings.Mode.IMPORT;
+        return mustInherit ? findInherited(versions) : findAsSent(versions, false);
+    }
+
+    /**
+     * Returns the newest of these versions that has the schema, for a lookup. A client that sends a descriptor and asks for normalization also
+     * finds the file that it was compiled from, as at Confluent, even if their message indexes differ.
+     */
+    Optional<SubjectVersion> lookUp(List<SubjectVersion> versions) {
+        Optional<SubjectVersion> found = findAsSent(versions, false).or(() -> findInherited(versions));
+        return found.isEmpty() && normalizes && isDescriptor() && countsMapEntries()
+                ? findAsSent(versions, true)
+                : found;
+    }
+
+    /** A request without metadata or rules matches a version that has some. */
+    private Optional<SubjectVersion> findAsSent(List<SubjectVersion> versions, boolean ignoresIndexes) {
+        boolean keepsIndexes = !skipsMapEntries || !hasEntryBeforeMessage();
+        Optional<SubjectVersion> exact = versions.reversed().stream()
                 .filter(it -> it.schema().content().equals(content)
-                        || it.schema().content().equals(sent))
+                        || (keepsIndexes && it.schema().content().equals(sent)))
+                .findFirst();
+        return exact.or(() -> find(
+                versions,
+                ignoresIndexes,
+                it -> (!body.hasNonNull(DataContract.METADATA) || DataContract.hasMetadata(it, content))
+                        && (!body.hasNonNull(DataContract.RULE_SET)
+                                || it.schema().content().ruleSet().equals(content.ruleSet()))));
+    }
+
+    private Optional<SubjectVersion> findInherited(List<SubjectVersion> versions) {
+        if (!call.settings().addsToContract()) {
+            return Optional.empty();
+        }
+        SchemaContent wanted = inherited();
+        return find(
+                versions,
+                false,
+                it -> it.schema().content().ruleSet().equals(wanted.ruleSet())
+                        && DataContract.hasMetadata(it, DataContract.withVersion(wanted, it.version())));
+    }
+
+    private Optional<SubjectVersion> find(
+            List<SubjectVersion> versions, boolean ignoresIndexes, Predicate<SubjectVersion> hasContract) {
+        List<SubjectVersion> candidates = versions.reversed().stream()
+                .filter(it -> mayBeSame(it.schema()) && hasContract.test(it))
+                .toList();
+        return candidates.stream()
+                .filter(it -> it.schema().text().equals(content.text()) && !isInlined(it.schema()))
                 .findFirst()
-                .or(() -> newestFirst.stream()
-                        .limit(MAX_PARSED_VERSIONS)
-                        .filter(it -> isOtherFormOf(call, it.schema()))
+                .or(() -> candidates.stream()
+                        .limit(MAX_CANDIDATES)
+                        .filter(it -> isOtherFormOf(it.schema(), ignoresIndexes))
                         .findFirst());
     }
 
-    /** Another registry may have printed the stored text. A request without metadata or rules matches a schema that has some. */
-    private boolean isOtherFormOf(RegistryCall call, StoredSchema schema) {
-        SchemaContent stored = schema.content();
-        boolean isInlined = stored.type() == SchemaType.AVRO
+    private boolean mayBeSame(StoredSchema schema) {
+        return schema.type() == content.type()
+                && (isInlined(schema) || sorted(schema.references()).equals(sorted(content.references())));
+    }
+
+    /** Java's serializers send an Avro schema with its referenced types in place. */
+    private boolean isInlined(StoredSchema schema) {
+        return schema.type() == SchemaType.AVRO
                 && content.references().isEmpty()
-                && !stored.references().isEmpty();
-        if (stored.type() != content.type()
-                || !(isInlined || sorted(stored.references()).equals(sorted(content.references())))
-                || !(content.metadata().isEmpty() || content.metadata().equals(stored.metadata()))
-                || !(content.ruleSet().isEmpty() || content.ruleSet().equals(stored.ruleSet()))) {
-            return false;
-        }
+                && !schema.references().isEmpty();
+    }
+
+    /** Another registry or an earlier release may have printed the stored text. */
+    private boolean isOtherFormOf(StoredSchema schema, boolean ignoresIndexes) {
         try {
-            ParsedSchema other = call.parsed().get(call.state(), schema);
-            if (isInlined) {
+            ParsedSchema other = call.parsed().load(call.state(), schema);
+            if (isInlined(schema)) {
                 return other.inlinedText().equals(parsed.inlinedText());
             }
-            return isNormalized || isDescriptor()
-                    ? other.normalizedText().equals(parsed.normalizedText())
-                    : other.text().equals(content.text());
-        } catch (RegistryException unusable) {
+            // Where it is unknown how a schema's writers count, each of them keeps its id.
+            boolean renumbers = ignoresIndexes
+                    || other.hasLegacyIndexes()
+                    || (skipsMapEntries && isDescriptor() && !schema.countsMapEntries());
+            boolean normalize = normalizes || isDescriptor();
+            return other.identity(normalize, renumbers).equals(identity(normalize, renumbers || skipsMapEntries));
+        } catch (RegistryException | InvalidSchemaException unusable) {
             return false; // the offered schema parses, so it is another one
         }
     }
 
-    /** A descriptor in base64 has full type names, whatever its source file had. Only its normal form matches the text of that file. */
-    private boolean isDescriptor() {
-        return sent.type() == SchemaType.PROTOBUF && sent.text().indexOf(' ') < 0;
+    private String identity(boolean normalize, boolean renumber) {
+        return identities.computeIfAbsent(List.of(normalize, renumber), any -> parsed.identity(normalize, renumber));
+    }
+
+    /** Returns the schema of the context that has this content, in any subject. Equal schemas share an id. */
+    Optional<StoredSchema> findInContext(SchemaContent wanted) {
+        Optional<StoredSchema> exact = call.state().byGuid(SchemaGuids.implied(wanted)).stream()
+                .filter(it -> it.context().equals(context) && it.content().equals(wanted))
+                .findFirst();
+        if (exact.isPresent() || wanted.type() != SchemaType.PROTOBUF) {
+            return exact;
+        }
+        int fingerprint = wanted.fingerprint();
+        return call.state()
+                .allSchemas()
+                .filter(it -> it.context().equals(context)
+                        && it.content().with(wanted.text(), it.references()).equals(wanted))
+                .filter(it -> it.fingerprint() == fingerprint)
+                .sorted(Comparator.comparingInt(StoredSchema::id))
+                .limit(MAX_CANDIDATES)
+                .filter(this::hasOtherLayout)
+                .findFirst();
+    }
+
+    private boolean hasOtherLayout(StoredSchema schema) {
+        try {
+            ParsedSchema other = call.parsed().load(call.state(), schema);
+            return !other.hasLegacyIndexes()
+                    && other.identity(false, false).equals(identity(normalizes, skipsMapEntries));
+        } catch (RegistryException unusable) {
+            return false;
+        }
     }
 }

@@ -45,6 +45,16 @@ final class SchemaReads {
     }
 
     static RegistryDecision byGuid(RegistryCall call) {
+        return RegistryDecision.respond(SchemaBodies.schema(call, withGuid(call).getFirst()));
+    }
+
+    static RegistryDecision idsByGuid(RegistryCall call) {
+        return SchemaBodies.list(call, withGuid(call).stream(), it -> RegistryJson.object()
+                .put("context", it.context())
+                .put("id", it.id()));
+    }
+
+    private static List<StoredSchema> withGuid(RegistryCall call) {
         List<StoredSchema> found;
         try {
             found = call.state().byGuid(UUID.fromString(call.places().getFirst()));
@@ -55,14 +65,14 @@ final class SchemaReads {
             throw notFound(call);
         }
         requireReadable(call, it -> found.contains(it.schema()));
-        return RegistryDecision.respond(SchemaBodies.schema(call, found.getFirst()));
+        return found;
     }
 
     private static StoredSchema byId(RegistryCall call) {
         String given = call.parameter("subject");
         String subject = SubjectName.isQualified(given) ? given : SubjectName.in(call.context(), given);
         StoredSchema schema = RegistryCall.number(call.places().getFirst())
-                .flatMap(id -> call.state().byId(subject, id))
+                .flatMap(id -> call.state().byId(call.state().resolve(subject), id))
                 .orElseThrow(() -> notFound(call));
         requireReadable(call, it -> it.schema() == schema);
         return schema;

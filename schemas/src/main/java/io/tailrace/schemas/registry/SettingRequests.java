@@ -3,9 +3,12 @@ package io.tailrace.schemas.registry;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 
 /** {@code /config} and {@code /mode}, of a subject or a whole context. */
 final class SettingRequests {
@@ -30,40 +33,99 @@ final class SettingRequests {
         requireRightToChange(call);
         call.settings().requireWritable();
         ObjectNode changes = changes(call.body());
+        if (changes.isEmpty()) {
+            return RegistryDecision.respond(changes);
+        }
+        checkAlias(call, changes.path(SubjectSettings.ALIAS).asText());
         ObjectNode config = named(call);
         call.settings().ownConfig().ifPresent(config::setAll);
         changes.properties()
                 .forEach(it -> config.set(
                         it.getKey().equals(COMPATIBILITY) ? SubjectSettings.LEVEL : it.getKey(), it.getValue()));
+        // An empty text or object removes its setting.
+        config.properties()
+                .removeIf(it -> it.getValue().isObject()
+                        ? it.getValue().isEmpty()
+                        : it.getValue().asText("-").isEmpty());
         return store(call, "SET_SCHEMA_CONFIG", RecordKey.config(call.subject()).with(config), changes);
     }
 
     private static ObjectNode changes(ObjectNode body) {
         ObjectNode changes = RegistryJson.object();
-        for (String field : List.of(SubjectSettings.LEVEL, COMPATIBILITY)) {
-            if (body.hasNonNull(field)) {
-                changes.put(
-                        COMPATIBILITY,
-                        CompatibilityLevel.named(RegistryJson.string(body, field))
-                                .name());
+        for (Map.Entry<String, JsonNode> field : body.properties()) {
+            String name = field.getKey();
+            JsonNode value = field.getValue();
+            if (value.isNull()) {
+                continue;
+            }
+            switch (name) {
+                case COMPATIBILITY ->
+                    changes.put(
+                            COMPATIBILITY,
+                            CompatibilityLevel.named(RegistryJson.string(body, name))
+                                    .name());
+                case SubjectSettings.LEVEL ->
+                    changes.putIfAbsent(
+                            COMPATIBILITY,
+                            TextNode.valueOf(CompatibilityLevel.named(RegistryJson.string(body, name))
+                                    .name()));
+                case SubjectSettings.NORMALIZE,
+                        SubjectSettings.PROVE,
+                        SubjectSettings.VALIDATE,
+                        SubjectSettings.VALIDATE_FIELDS ->
+                    changes.put(name, flag(name, RegistryJson.string(body, name)));
+                case SubjectSettings.ALIAS, SubjectSettings.GROUP -> changes.put(name, RegistryJson.string(body, name));
+                case SubjectSettings.POLICY ->
+                    policy(RegistryJson.string(body, name)).ifPresent(policy -> changes.put(name, policy));
+                case "subject" -> {} // the path names it
+                default -> {
+                    if (DataContract.SETTINGS.contains(name)) {
+                        require(value.isObject(), "The setting '" + name + "' must be an object");
+                        changes.set(name, RegistryJson.canonical(value));
+                    } else {
+                        // Clients send the settings that they know with empty values.
+                        boolean isEmpty = value.isContainerNode()
+                                ? value.isEmpty()
+                                : value.asText().isEmpty() || value.asText().equals("false");
+                        require(isEmpty, "This registry does not support the setting '" + name + "'");
+                    }
+                }
             }
         }
-        if (body.hasNonNull(SubjectSettings.NORMALIZE)) {
-            changes.put(
-                    SubjectSettings.NORMALIZE,
-                    Boolean.parseBoolean(RegistryJson.string(body, SubjectSettings.NORMALIZE)));
-        }
-        String policy = RegistryJson.string(body, SubjectSettings.POLICY).toUpperCase(Locale.ROOT);
-        if (policy.equals("STRICT") || policy.equals("LENIENT")) {
-            changes.put(SubjectSettings.POLICY, policy);
-        } else if (!policy.isEmpty()) {
-            throw RegistryError.INVALID_COMPATIBILITY.because("The compatibilityPolicy must be STRICT or LENIENT");
-        }
-        if (changes.isEmpty()) {
-            throw RegistryError.INVALID_COMPATIBILITY.because(
-                    "The request must set compatibility, compatibilityPolicy or normalize");
-        }
         return changes;
+    }
+
+    private static boolean flag(String name, String value) {
+        require(
+                value.equalsIgnoreCase("true") || value.equalsIgnoreCase("false"),
+                "The setting '" + name + "' must be true or false");
+        return Boolean.parseBoolean(value);
+    }
+
+    private static Optional<String> policy(String value) {
+        String policy = value.toUpperCase(Locale.ROOT);
+        require(List.of("", "STRICT", "LENIENT").contains(policy), "The compatibilityPolicy must be STRICT or LENIENT");
+        return policy.isEmpty() ? Optional.empty() : Optional.of(policy);
+    }
+
+    private static void require(boolean holds, String message) {
+        if (!holds) {
+            throw RegistryError.INVALID_COMPATIBILITY.because(message);
+        }
+    }
+
+    /** An alias leads other clients' requests to its target, so whoever sets it needs all rights on that. */
+    private static void checkAlias(RegistryCall call, String alias) {
+        if (alias.isEmpty()) {
+            return;
+        }
+        require(!isOfContext(call), "Only a subject can be an alias");
+        String target = SubjectName.in(SubjectName.contextOf(call.subject()), alias);
+        SubjectName.check(target);
+        require(!SubjectName.plain(target).isEmpty(), "An alias must name a subject");
+        for (RegistryRights.Operation operation : RegistryRights.Operation.values()) {
+            call.require(operation, target);
+        }
     }
 
     /** Returns the configuration that applied before. */

@@ -3,6 +3,7 @@ package io.tailrace.schemas.registry;
 
 import io.tailrace.schemas.SchemaReference;
 import io.tailrace.schemas.SchemaType;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.UUID;
 
@@ -11,16 +12,25 @@ public final class StoredSchema {
 
     private final String context;
     private final int id;
-    private final UUID guid;
+    private final List<UUID> guids;
+    private final boolean countsMapEntries;
     private final SchemaContent content;
 
     /** How many versions have it; only the thread that changes the state uses this. */
     private int uses;
 
-    StoredSchema(String context, int id, UUID guid, SchemaContent content) {
+    /** Computed on first use; 0 until then. */
+    private volatile int fingerprint;
+
+    /**
+     * @param guids the one that responses have, then others that headers of records may have
+     * @param countsMapEntries see {@link #countsMapEntries}
+     */
+    StoredSchema(String context, int id, List<UUID> guids, SchemaContent content, boolean countsMapEntries) {
+        this.countsMapEntries = countsMapEntries;
         this.context = context;
         this.id = id;
-        this.guid = guid;
+        this.guids = List.copyOf(new LinkedHashSet<>(guids));
         this.content = content;
     }
 
@@ -34,7 +44,27 @@ public final class StoredSchema {
     }
 
     public UUID guid() {
-        return guid;
+        return guids.getFirst();
+    }
+
+    /** Registries and releases differ in how they hash metadata and rules, so a schema with either has several GUIDs. */
+    public List<UUID> guids() {
+        return guids;
+    }
+
+    /**
+     * Returns true if a map's entry type precedes a nested message, and the schema's writers are known to count it. That is unknown for a schema
+     * that another registry or an earlier release has stored.
+     */
+    boolean countsMapEntries() {
+        return countsMapEntries;
+    }
+
+    int fingerprint() {
+        if (fingerprint == 0) {
+            fingerprint = content.fingerprint();
+        }
+        return fingerprint;
     }
 
     public SchemaType type() {

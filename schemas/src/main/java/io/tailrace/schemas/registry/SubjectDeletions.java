@@ -30,13 +30,11 @@ final class SubjectDeletions {
                     "Subject '" + subject + "' is soft-deleted. Set permanent=true to delete it permanently");
         }
         requireUnreferenced(call, live, false);
-        List<RegistryRecord> records = new ArrayList<>();
-        records.add(RecordKey.deletion(subject)
+        RegistryRecord record = RecordKey.deletion(subject)
                 .with(RegistryJson.object()
                         .put("subject", subject)
-                        .put("version", all.getLast().version())));
-        records.addAll(withoutSettings(call));
-        return RegistryDecision.change("DELETE_SUBJECT", subject, records, numbers(live));
+                        .put("version", all.getLast().version()));
+        return RegistryDecision.change("DELETE_SUBJECT", subject, List.of(record), numbers(live));
     }
 
     static RegistryDecision version(RegistryCall call) {
@@ -58,12 +56,8 @@ final class SubjectDeletions {
                     "The " + version.label() + " is soft-deleted. Set permanent=true to delete it permanently");
         }
         requireUnreferenced(call, List.of(version), false);
-        List<RegistryRecord> records = new ArrayList<>();
-        records.add(RecordReplay.recordOf(version.softDeleted()));
-        if (call.state().liveVersions(call.subject()).size() == 1) {
-            records.addAll(withoutSettings(call));
-        }
-        return RegistryDecision.change("DELETE_VERSION", call.subject(), records, number);
+        return RegistryDecision.change(
+                "DELETE_VERSION", call.subject(), List.of(RecordReplay.recordOf(version.softDeleted())), number);
     }
 
     /** The highest ids come first: compaction may remove the schemas as soon as their tombstones are in the log. */
@@ -73,20 +67,15 @@ final class SubjectDeletions {
         records.add(RecordReplay.highestIds(call.state()));
         versions.forEach(it -> records.addAll(RecordKey.of(it).tombstones(call.state())));
         if (versions.size() == call.state().versions(call.subject()).size()) {
-            records.addAll(tombstonesIfPresent(call, RecordKey.deletion(call.subject())));
+            // A subject loses its configuration and mode with its last version.
+            Stream.of(
+                            RecordKey.deletion(call.subject()),
+                            RecordKey.config(call.subject()),
+                            RecordKey.mode(call.subject()))
+                    .filter(key -> call.state().value(key).isPresent())
+                    .forEach(key -> records.addAll(key.tombstones(call.state())));
         }
         return records;
-    }
-
-    /** A subject loses its configuration and mode with its last version. */
-    private static List<RegistryRecord> withoutSettings(RegistryCall call) {
-        return Stream.of(RecordKey.config(call.subject()), RecordKey.mode(call.subject()))
-                .flatMap(key -> tombstonesIfPresent(call, key).stream())
-                .toList();
-    }
-
-    private static List<RegistryRecord> tombstonesIfPresent(RegistryCall call, RecordKey key) {
-        return call.state().value(key).isPresent() ? key.tombstones(call.state()) : List.of();
     }
 
     /** A soft-deleted schema still decodes records, so its references must not be deleted permanently. */

@@ -5,7 +5,9 @@ import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Requests that read subjects and their versions. Lists omit the subjects that the client may not see. */
@@ -80,6 +82,25 @@ final class SubjectReads {
 
     static RegistryDecision text(RegistryCall call) {
         return RegistryDecision.respond(SchemaBodies.text(call, readable(call).schema()));
+    }
+
+    /** Finds the newest version whose metadata has each {@code key} with its {@code value}. */
+    static RegistryDecision byMetadata(RegistryCall call) {
+        call.require(RegistryRights.Operation.DESCRIBE);
+        List<String> keys = call.request().values("key");
+        List<String> values = call.request().values("value");
+        if (keys.size() != values.size()) {
+            throw RegistryError.BAD_REQUEST.because("Each parameter 'key' needs a parameter 'value'");
+        }
+        SubjectVersion found = call.versions(call.flag("deleted")).reversed().stream()
+                .filter(it -> !it.schema().content().metadata().isEmpty())
+                .filter(it -> IntStream.range(0, keys.size())
+                        .allMatch(i -> DataContract.property(it.schema().content(), keys.get(i))
+                                .equals(values.get(i))))
+                .findFirst()
+                .orElseThrow(() -> RegistryError.SCHEMA_NOT_FOUND.because(
+                        "No version of subject '" + call.subject() + "' has this metadata"));
+        return RegistryDecision.respond(SchemaBodies.version(call, found));
     }
 
     private static SubjectVersion readable(RegistryCall call) {

@@ -2,6 +2,8 @@
 package io.tailrace.schemas.registry;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tailrace.schemas.CompatibilityCheck;
+import io.tailrace.schemas.SchemaType;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -12,6 +14,11 @@ record SubjectSettings(RegistryState state, String subject) {
     static final String LEVEL = "compatibilityLevel";
     static final String NORMALIZE = "normalize";
     static final String POLICY = "compatibilityPolicy";
+    static final String GROUP = "compatibilityGroup";
+    static final String PROVE = "proveCompatibility";
+    static final String VALIDATE = "validateNewSchemas";
+    static final String VALIDATE_FIELDS = "validateFields";
+    static final String ALIAS = "alias";
 
     private static final String ALL_CONTEXTS = ":.__GLOBAL:";
 
@@ -50,12 +57,24 @@ record SubjectSettings(RegistryState state, String subject) {
         return CompatibilityLevel.named(config().path(LEVEL).asText());
     }
 
-    boolean normalizes() {
-        return config().path(NORMALIZE).asBoolean();
+    boolean isSet(String flag) {
+        return config().path(flag).asBoolean();
     }
 
-    boolean isLenient() {
-        return config().path(POLICY).asText().equals("LENIENT");
+    CompatibilityCheck newCheck() {
+        return new CompatibilityCheck(config().path(POLICY).asText().equals("LENIENT"), isSet(PROVE));
+    }
+
+    /** Without the setting, only JSON Schemas are checked against their specification, as at Confluent. */
+    boolean validates(SchemaType type) {
+        return config().path(VALIDATE).asBoolean(type == SchemaType.JSON);
+    }
+
+    /** Returns true if new versions get default or overriding metadata or rules. */
+    boolean addsToContract() {
+        ObjectNode config = config();
+        return DataContract.SETTINGS.stream()
+                .anyMatch(name -> !config.path(name).isEmpty());
     }
 
     Optional<Mode> ownMode() {

@@ -3,6 +3,7 @@ package io.tailrace.schemas.registry;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.tailrace.schemas.ParsedSchema;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -13,16 +14,20 @@ import java.util.stream.Collectors;
 /** The registry over a list in place of its topic. */
 final class MemoryRegistry {
 
+    /** As with a heap of 160 MB. */
+    private static final long MAX_PARSE_BYTES = 52_000_000;
+
     private final RegistryApi api;
     private List<RegistryRecord> log = new ArrayList<>();
     private RegistryState state = new RegistryState();
+    private String client = "";
 
     MemoryRegistry() {
         this(1 << 24);
     }
 
     MemoryRegistry(long capacityBytes) {
-        this.api = new RegistryApi(new ParsedSchemas(1 << 20), capacityBytes, () -> "cluster-1");
+        this.api = new RegistryApi(new ParsedSchemas(1 << 20, MAX_PARSE_BYTES), capacityBytes, () -> "cluster-1");
     }
 
     /** An Avro record {@code Order} with these fields; each is a name and a type, and may have a default. */
@@ -75,9 +80,12 @@ final class MemoryRegistry {
 
     RegistryResponse respond(String line, String body, RegistryRights rights, boolean acceptsNewFields) {
         String[] parts = line.split("[ ?&]", -1);
-        Map<String, String> query = Arrays.stream(parts, 2, parts.length)
-                .map(pair -> pair.split("=", 2))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        Map<String, String> query = RegistryRequest.query(
+                Arrays.stream(parts, 2, parts.length)
+                        .map(pair -> pair.split("=", 2))
+                        .map(pair -> Map.entry(pair[0], pair[1]))
+                        .toList(),
+                client);
         try {
             RegistryRequest request =
                     new RegistryRequest(parts[0], RegistryRequest.segments(parts[1]), query, body, acceptsNewFields);
@@ -87,6 +95,22 @@ final class MemoryRegistry {
         } catch (RegistryException rejected) {
             return rejected.response();
         }
+    }
+
+    /** Sets the language and version that further requests name. */
+    void setClient(String client) {
+        this.client = client;
+    }
+
+    /** Stores a version as a copy of another registry's topic would. */
+    void copy(String subject, int version, int id, String schema, String... fields) {
+        append(new RecordKey(RecordKey.Type.SCHEMA, subject, version)
+                .with(RegistryJson.parse(body(schema, fields)).put("id", id)));
+    }
+
+    /** Returns a schema as nodes parse it to decode records. */
+    ParsedSchema parsed(int id) {
+        return new ParsedSchemas(0).get(state, state.byId("", id).orElseThrow());
     }
 
     void append(RegistryRecord record) {

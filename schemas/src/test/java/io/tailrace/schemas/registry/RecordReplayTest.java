@@ -38,10 +38,10 @@ class RecordReplayTest {
                         record("{'keytype':'CONFIG','magic':0}", "{'compatibilityLevel':'FULL'}"),
                         record("{'keytype':'MODE','subject':'s','magic':0}", "{'subject':'s','mode':'READWRITE'}"),
                         record("{'keytype':'DELETE_SUBJECT','subject':'s','magic':0}", "{'subject':'s','version':1}"),
-                        record("{'keytype':'MODE','subject':'s','magic':0}", null),
                         record("{'keytype':'NOOP','magic':0}", "{'highestIds':{'.':1}}"),
                         record("{'keytype':'SCHEMA','subject':'s','version':1,'magic':1}", null),
-                        record("{'keytype':'DELETE_SUBJECT','subject':'s','magic':0}", null));
+                        record("{'keytype':'DELETE_SUBJECT','subject':'s','magic':0}", null),
+                        record("{'keytype':'MODE','subject':'s','magic':0}", null));
     }
 
     @Test
@@ -69,6 +69,7 @@ class RecordReplayTest {
                 new RecordKey(RecordKey.Type.SCHEMA, "s", 3).text(),
                 body(invalid, "'id':9", "'md5':'AAAAAAAAAAEAAAAAAAAAAg=='")));
         assertThat(registry.register("s", invalid)).isEqualTo(9);
+        registry.put("/config/t", "{'validateNewSchemas':true}");
         assertThat(registry.register("t", invalid)).isEqualTo(42201);
         registry.send("DELETE /subjects/s/versions/3");
         registry.compactAndRestart();

@@ -208,7 +208,7 @@ class RegistryApiTest {
         assertThat(registry.put("/config", "{'compatibility':'full'}")).isEqualTo("{\"compatibility\":\"FULL\"}");
         assertThat(registry.send("GET /config/s?defaultToGlobal=true")).isEqualTo("{\"compatibilityLevel\":\"FULL\"}");
         assertThat(registry.put("/config/s", "{'compatibility':'SIDEWAYS'}")).isEqualTo("42203");
-        assertThat(registry.put("/config/s", "{}")).isEqualTo("42203");
+        assertThat(registry.put("/config/s", "{}")).isEqualTo("{}");
         registry.put("/config/s", "{'compatibility':'NONE'}");
         registry.put("/config/s", "{'normalize':true}");
         assertThat(registry.send("GET /config/s")).isEqualTo("{\"compatibilityLevel\":\"NONE\",\"normalize\":true}");
@@ -226,7 +226,7 @@ class RegistryApiTest {
         assertThat(registry.send("DELETE /subjects/s?permanent=true")).isEqualTo("40405");
         assertThat(registry.send("DELETE /subjects/s")).isEqualTo("[1,2]");
         assertThat(registry.send("DELETE /subjects/s")).isEqualTo("40404");
-        assertThat(registry.send("GET /config/s")).isEqualTo("40408");
+        assertThat(registry.send("GET /config/s")).contains("FULL");
         assertThat(registry.send("GET /subjects")).isEqualTo("[]");
         assertThat(registry.send("GET /subjects?deleted=true")).isEqualTo("[\"s\"]");
         assertThat(registry.send("GET /subjects/s/versions/1")).isEqualTo("40401");
@@ -237,6 +237,7 @@ class RegistryApiTest {
         assertThat(registry.send("GET /subjects/s/versions")).isEqualTo("[3]");
         assertThat(registry.send("DELETE /subjects/s")).isEqualTo("[3]");
         assertThat(registry.send("DELETE /subjects/s?permanent=true")).isEqualTo("[1,2,3]");
+        assertThat(registry.send("GET /config/s")).isEqualTo("40408");
         assertThat(registry.send("GET /schemas/ids/2")).isEqualTo("40403");
         assertThat(registry.register("s", V2)).isEqualTo(3);
         assertThat(registry.send("GET /subjects/s/versions")).isEqualTo("[1]");
@@ -337,7 +338,7 @@ class RegistryApiTest {
 
     @Test
     void aFullRegistryRejectsAdditionsUntilSubjectsAreDeleted() {
-        MemoryRegistry small = new MemoryRegistry(1_000);
+        MemoryRegistry small = new MemoryRegistry(1_200);
         assertThat(small.register("s", order("a".repeat(400) + " int"))).isEqualTo(1);
         assertThat(small.register("t", V1)).isEqualTo(42205);
         small.send("DELETE /subjects/s");
@@ -350,6 +351,9 @@ class RegistryApiTest {
     void aLongListAsksForPaging() {
         String large = order("a".repeat(900_000) + " int");
         IntStream.range(0, 5).forEach(i -> registry.register("s" + i, large));
+        assertThat(registry.send("GET /schemas?subjectPrefix=s&limit=0").length())
+                .isGreaterThan(4_500_000);
+        IntStream.range(5, 7).forEach(i -> registry.register("s" + i, large));
         assertThat(registry.send("GET /schemas")).isEqualTo("42209");
         assertThat(registry.send("GET /schemas?offset=4&limit=2")).startsWith("[{\"subject\":\"s4\"");
     }

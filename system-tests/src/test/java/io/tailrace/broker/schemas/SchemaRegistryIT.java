@@ -104,7 +104,8 @@ class SchemaRegistryIT {
     @Test
     void everyErrorHasConfluentsBodyAndCreatesNoTopic() throws Exception {
         String versions = "/subjects/s/versions";
-        assertThat(registry.error("GET", "/subjects/s/metadata", "")).isEqualTo(404);
+        assertThat(registry.error("GET", "/subjects/s/unknown", "")).isEqualTo(404);
+        assertThat(registry.error("GET", "/subjects/s/metadata", "")).isEqualTo(40401);
         assertThat(registry.error("GET", "/schemas/ids/1", "")).isEqualTo(40403);
         assertThat(registry.error("PATCH", "/config", "{}")).isEqualTo(405);
         assertThat(registry.error("POST", versions, "[")).isEqualTo(400);
@@ -120,6 +121,18 @@ class SchemaRegistryIT {
         try (Admin admin = broker.admin()) {
             assertThat(admin.listTopics().names().get()).doesNotContain(TOPIC);
         }
+    }
+
+    @Test
+    void findsAVersionBySeveralPropertiesOfItsMetadata() {
+        String versions = "/subjects/s/versions";
+        String body = "{\"schema\":\"\\\"int\\\"\",\"metadata\":{\"properties\":{\"team\":\"shop\",\"major\":\"%d\"}}}";
+        registry.ok("POST", versions, body.formatted(1));
+        registry.ok("POST", versions, body.formatted(2));
+
+        String ofTeam = "/subjects/s/metadata?key=team&value=shop";
+        assertThat(registry.get(ofTeam)).contains("\"version\":2");
+        assertThat(registry.get(ofTeam + "&key=major&value=1")).contains("\"version\":1");
     }
 
     @Test

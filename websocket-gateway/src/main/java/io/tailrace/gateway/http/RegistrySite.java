@@ -18,10 +18,8 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import io.vertx.ext.web.handler.CorsHandler;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -148,14 +146,12 @@ final class RegistrySite {
 
     private void answer(RoutingContext ctx) {
         HttpServerRequest http = ctx.request();
-        Map<String, String> query = new HashMap<>();
-        ctx.queryParams().forEach(query::putIfAbsent);
         RegistryRequest request = new RegistryRequest(
                 http.method().equals(HttpMethod.HEAD)
                         ? HttpMethod.GET.name()
                         : http.method().name(),
                 RegistryRequest.segments(String.valueOf(http.path())),
-                query,
+                RegistryRequest.query(ctx.queryParams(), http.getHeader(RegistryRequest.CLIENT_HEADER)),
                 Body.text(ctx),
                 Boolean.parseBoolean(http.getHeader(NEW_FIELDS)));
         LargeAnswer.send(ctx, registry.heapBytes(request), contentType(ctx), () -> registry.answer(

@@ -21,11 +21,13 @@ import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,9 +126,7 @@ public final class NodeRegistry implements SchemaRegistry {
 
     @Override
     public Optional<SubjectVersion> latest(String subject) {
-        return state().versions(subject).reversed().stream()
-                .filter(it -> !it.deleted())
-                .findFirst();
+        return versions(subject).reversed().stream().filter(it -> !it.deleted()).findFirst();
     }
 
     @Override
@@ -136,11 +136,16 @@ public final class NodeRegistry implements SchemaRegistry {
 
     @Override
     public boolean belongsTo(String subject, UUID guid) {
-        return hasLive(subject, schema -> schema.guid().equals(guid));
+        return hasLive(subject, schema -> schema.guids().contains(guid));
+    }
+
+    private List<SubjectVersion> versions(String subject) {
+        RegistryState state = state();
+        return state.versions(state.resolve(subject));
     }
 
     private boolean hasLive(String subject, Predicate<StoredSchema> wanted) {
-        for (SubjectVersion version : state().versions(subject).reversed()) {
+        for (SubjectVersion version : versions(subject).reversed()) {
             if (!version.deleted() && wanted.test(version.schema())) {
                 return true;
             }
@@ -150,12 +155,12 @@ public final class NodeRegistry implements SchemaRegistry {
 
     @Override
     public List<String> subjectsOf(StoredSchema schema) {
-        return state().allVersions()
+        RegistryState state = state();
+        Set<String> subjects = state.allVersions()
                 .filter(it -> it.schema() == schema)
                 .map(SubjectVersion::subject)
-                .distinct()
-                .sorted()
-                .toList();
+                .collect(Collectors.toSet());
+        return state.withAliases(subjects).distinct().sorted().toList();
     }
 
     @Override
