@@ -153,7 +153,8 @@ final class FieldTests {
     }
 
     private static boolean same(@Nullable Object left, @Nullable Object right) {
-        return left instanceof Number && right instanceof Number
+        return (left instanceof Number && right instanceof Number)
+                        || (left instanceof String && right instanceof String)
                 ? ordered(left, right, List.of(0))
                 : Objects.equals(left, right);
     }
@@ -169,7 +170,7 @@ final class FieldTests {
                             ? Long.compare(a.longValue(), b.longValue())
                             : Double.compare(a.doubleValue(), b.doubleValue()));
         }
-        return left instanceof String a && right instanceof String b && wanted.contains(Integer.signum(a.compareTo(b)));
+        return left instanceof String a && right instanceof String b && wanted.contains(TimeOrder.compare(a, b));
     }
 
     private static boolean isFraction(Number number) {

@@ -66,11 +66,41 @@ final class FiltersTest {
                 "{\"json\":{\"nothing\":{\"ne\":1}}}              | none"
             })
     void showsTheRecordsThatFitAndPassesTheOthersOver(String filter, String offsets) {
-        List<Chunk<Buffer>> chunks = decode(filter);
+        List<Chunk<Buffer>> chunks = decode(RECORDS, filter);
 
         assertThat(chunks).hasSize(1);
         assertThat(chunks.get(0).next().offset()).isEqualTo(5);
         assertThat(shown(chunks.get(0))).isEqualTo(offsets);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2026-01-01T12:00:00.500Z,       2026-01-01T12:00:00Z,      ne gt ge",
+        "2026-01-01T12:00:00.500Z,       2026-01-01T12:00:00.5001Z, ne lt le",
+        "2026-01-01T12:00:00Z,           2026-01-01T12:00:00.000Z,  eq le ge",
+        "2026-01-01T12:00:00Z,           2026-01-01T14:00+02:00,    eq le ge",
+        "2026-01-01T23:30:00Z,           2026-01-02T00:00:00+01:00, ne gt ge",
+        "+10000-01-01T00:00:00Z,         9999-12-31T23:59:59Z,      ne gt ge",
+        "12:00,                          12:00:00.000,              eq le ge",
+        // A time without an offset is in the zone of the other one.
+        "2026-01-01T12:00:00+02:00,      2026-01-01T11:00:00,       ne gt ge",
+        // All other texts compare as strings.
+        "2026-01-01T12:00:00Z,           2026-01-01,                ne gt ge",
+        "1970-01-01T12:00:00,            12:00:00,                  ne gt ge",
+        "2026-02-30T12:00:00.500Z,       2026-02-30T12:00:00Z,      ne lt le",
+        "25:00,                          25:00:00,                  ne lt le",
+        "urn:a,                          urn:a,                     eq le ge"
+    })
+    void comparesTimesAsTimes(String value, String operand, String matching) {
+        MemoryRecords records = MemoryRecords.withRecords(
+                Compression.NONE, record(null, JsonObject.of("at", value).encode(), "created"));
+
+        assertThat(List.of("eq", "ne", "lt", "le", "gt", "ge"))
+                .filteredOn(comparison -> {
+                    String filter = "{\"json\":{\"at\":{\"%s\":\"%s\"}}}".formatted(comparison, operand);
+                    return !decode(records, filter).getFirst().isEmpty();
+                })
+                .containsExactly(matching.split(" ", -1));
     }
 
     @ParameterizedTest
@@ -97,10 +127,10 @@ final class FiltersTest {
                 .isNotEqualTo(View.all(Encoding.JSON_FRAME));
     }
 
-    private static List<Chunk<Buffer>> decode(String filter) {
+    private static List<Chunk<Buffer>> decode(MemoryRecords records, String filter) {
         View view = new View(Encoding.JSON_FRAME, Filters.parse(filter));
         return new OneReader(PARTITION, view, Position.at(0), new Credit.Grant(100, 1 << 20), List.of())
-                .decode(RECORDS.buffer().duplicate(), 1);
+                .decode(records.buffer().duplicate(), 1);
     }
 
     private static String shown(Chunk<Buffer> chunk) {
