@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.gateway.wire.Committed;
 import io.tailrace.log.LogRead;
+import io.tailrace.log.append.DecompressionLimits;
+import io.tailrace.protocol.record.RecordBatchView;
 import io.tailrace.schemas.registry.RecordReplay;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
@@ -18,10 +20,8 @@ import java.util.Objects;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,10 +63,10 @@ final class SchemaBatches {
     static long apply(Read.Result read, long fromOffset, RegistryState state, long maxBytes) {
         Committed committed = new Committed(Objects.requireNonNullElse(read.aborted(), List.of()));
         long next = fromOffset;
-        for (RecordBatch batch :
-                MemoryRecords.readableRecords(copy(read.records())).batches()) {
-            if (!committed.hides(batch)) {
-                try (var records = batch.streamingIterator(BufferSupplier.NO_CACHING)) {
+        RecordBatchView batch = new RecordBatchView().over(copy(read.records()));
+        while (batch.next()) {
+            if (!committed.hides(MemoryRecords.readableRecords(batch.slice()).firstBatch())) {
+                try (var records = DecompressionLimits.DEFAULT.records(batch)) {
                     records.forEachRemaining(record -> {
                         if (record.offset() >= fromOffset && record.hasKey()) {
                             apply(record, state, maxBytes);
