@@ -99,7 +99,8 @@ spec:
             - { name: bus, containerPort: 9194 }
           # An update stops the next pod when the replicas of this one are in sync, which takes as long as there is to copy: up to a day here.
           startupProbe: { httpGet: { path: "/readyz?replicas=in-sync", port: http }, periodSeconds: 3, failureThreshold: 28800 }
-          readinessProbe: { tcpSocket: { port: kafka }, periodSeconds: 3 }
+          # Fails while another cluster serves behind the same name. The limits let a busy node stay ready.
+          readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 3, timeoutSeconds: 10, failureThreshold: 3 }
           livenessProbe: { tcpSocket: { port: quorum }, periodSeconds: 10, failureThreshold: 6 }
           # The heap is a quarter of the limit, buffers three eighths.
           resources:

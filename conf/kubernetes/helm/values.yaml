@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# helm install tailrace conf/kubernetes/helm
+# helm install tailrace conf/kubernetes/helm; docs/kubernetes.md has examples.
 # Every key can be changed later but those of "storage". To remove nodes, lower "replicas": the upgrade first moves their data to the others.
 image: { repository: tailrace, tag: "", pullPolicy: IfNotPresent }
 
-# Nodes that keep the data. The first three begin the cluster.
+# Nodes that keep the data. A new cluster begins when all of them run.
 replicas: 3
 storage: { size: 20Gi, class: "" }
 # The heap is a quarter of the memory limit, buffers three eighths.
@@ -11,7 +11,9 @@ resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
-# Keys of conf/tailrace.properties, such as num.partitions: 6
+# Keys of conf/tailrace.properties, such as num.partitions: 6. A value can be a list. The chart sets node.id, cluster.listener
+# and advertised.listeners; its other settings can be replaced here. Your own listeners or listener.security.protocol.map must include
+# what "admin" and "external" need.
 config:
   min.insync.replicas: 2
 # Further variables, such as passwords: { name: TAILRACE_SSL_KEY_PASSWORD, valueFrom: { secretKeyRef: { name: tls, key: password } } }
@@ -22,7 +24,37 @@ clusterSecret: ""
 
 # Encrypts the ports for clients and browsers. The secret's file holds the private key (PKCS #8) and then the certificates, as cert-manager writes
 # with additionalOutputFormats: [{type: CombinedPEM}]. A renewed file is read without a restart.
-tls: { secret: "", file: tls-combined.pem }
+# The certificate must name NAME-clients and *.NAME.NAMESPACE.svc.cluster.local. Jobs trust the secret's file "ca", if it exists.
+tls: { secret: "", file: tls-combined.pem, ca: ca.crt }
+
+# A first administrator, with the password in an existing secret. With it, port 9092 and HTTP require a login, and rules (ACLs) apply.
+admin: { secret: "", key: password, user: admin }
+
+# A listener for Kafka clients outside of the cluster, with a service for each pod and one to bootstrap from.
+external:
+  enabled: false
+  protocol: SASL_SSL
+  # LoadBalancer: pods advertise POD.DOMAIN:9094. NodePort: node N advertises nodePort + N, at POD.DOMAIN or else at its machine's address.
+  type: LoadBalancer
+  domain: ""
+  nodePort: 30000
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+# NAME-clients and NAME-http. Each takes "type" and "annotations".
+services: { clients: {}, http: {} }
+# Only nodes reach the ports from 9192 on. "ingress" adds rules, as for a further listener.
+networkPolicy: { enabled: true, ingress: [] }
+
+# Resources for the Prometheus Operator.
+prometheus:
+  podMonitor: false
+  # The alerts of conf/prometheus-alerts.yml. They cover all releases, so enable them in one.
+  rules: false
+  # The labels by which your Prometheus selects both
+  labels: {}
+  # Further fields of the PodMonitor's endpoint: interval, basicAuth, tlsConfig ...
+  endpoint: {}
 
 # Nodes that keep no data: they serve clients, browsers and the console, and an autoscaler adds and removes them.
 stateless:
@@ -34,14 +66,31 @@ stateless:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 1Gi }
 
-# Pods that stop together wait until other nodes have what only they had, and at most so long. A restart takes seconds.
+# Pods that stop together wait until other nodes have what only they had, and at most so long (20 or more). A restart takes seconds.
 gracePeriodSeconds: 3600
 
 scaleDown:
-  # auto: moves the data before an upgrade that lowers "replicas". always: before every upgrade, for tools that render charts without the cluster. never
+  # auto: moves the data before a rollback, and before an upgrade that lowers "replicas". always: before every upgrade too, for tools that render
+  # charts without the cluster. never
   drain: auto
-  # Further words of the command "tailrace scale", such as --tls and --user
+  # Further words of the command "tailrace scale", such as [--login, alice]. The chart adds those for "tls" and "admin".
   arguments: []
+  # Variables of the command, such as { name: TAILRACE_PASSWORD, valueFrom: { secretKeyRef: { name: alice, key: password } } }
+  env: []
 
-# Added to all pods: tolerations, nodeSelector, topologySpreadConstraints ...
+# Of the Jobs that empty nodes and create the administrator. Without resources they request 100m and 256Mi, with a limit of 512Mi.
+jobs: { resources: {}, podAnnotations: {} }
+
+# Added to the spec of the nodes' pods: tolerations, nodeSelector, topologySpreadConstraints ... Jobs get the fields for placement, images and security.
 pod: {}
+# Further volumes of the nodes and Jobs, such as a backup directory or a trust store. Jobs get only Secrets and ConfigMaps.
+volumes: []
+volumeMounts: []
+# "labels" are for all resources and pods.
+labels: {}
+podLabels: {}
+podAnnotations: {}
+# Without "create", "name" is that of an existing account.
+serviceAccount: { create: false, name: "", annotations: {} }
+# Leaves out the user and group ids, which OpenShift assigns.
+openShift: false

@@ -1,6 +1,28 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/*
+"helm upgrade --reuse-values" replaces values.yaml with that of the installed chart. So every key that was added after
+66cc1406 can be missing: templates read it as (.Values.a).b and repeat its default.
+*/}}
+
+{{/* Takes a name and a maximum length. A longer name is cut, and ends with a hash that keeps it unique. */}}
+{{- define "tailrace.shorten" -}}
+{{- $name := first . }}
+{{- if gt (len $name) (last .) }}{{ trunc (int (sub (last .) 9)) $name | trimSuffix "-" }}-{{ sha256sum $name | trunc 8 }}{{ else }}{{ $name }}{{ end }}
+{{- end }}
+
+{{/*
+Volumes are found by this name, so it must never change for a release that exists. With over 55 characters none can exist,
+as NAME-clients would be too long. A StatefulSet with over 52 can be created, but its pods' revision label is too long.
+*/}}
 {{- define "tailrace.name" -}}
-{{- if contains .Chart.Name .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-{{ .Chart.Name }}{{ end }}
+{{- $name := ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) (contains .Chart.Name .Release.Name) }}
+{{- if gt (len $name) 55 }}
+{{- include "tailrace.shorten" (list $name 42) }}
+{{- else if and (gt (len $name) 52) .Release.IsInstall }}
+{{- fail (printf "the StatefulSet %s would have more than 52 characters; choose a shorter release name" $name) }}
+{{- else }}
+{{- $name }}
+{{- end }}
 {{- end }}
 
 {{- define "tailrace.image" -}}
@@ -20,6 +42,27 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ include "tailrace.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+{{- with omit (.Values.labels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* The further labels of pods. Those that selectors use cannot be replaced. */}}
+{{- define "tailrace.podLabels" -}}
+{{- $labels := merge dict (.Values.podLabels | default dict) (.Values.labels | default dict) }}
+{{- with omit $labels "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{- define "tailrace.serviceAccount" -}}
+{{ (.Values.serviceAccount).name | default (ternary (include "tailrace.name" .) "" (eq (.Values.serviceAccount).create true)) }}
+{{- end }}
+
+{{- define "tailrace.admin" -}}
+{{ (.Values.admin).user | default "admin" }}
+{{- end }}
+
+{{- define "tailrace.adminPassword" -}}
+{ name: ADMIN_PASSWORD, valueFrom: { secretKeyRef: { name: {{ .Values.admin.secret | quote }}, key: {{ .Values.admin.key | default "password" | quote }} } } }
 {{- end }}
 
 {{/* Helm reads all numbers as fractions, and would write 268435456 as 2.68435456e+08. */}}
@@ -27,22 +70,107 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ if and (kindIs "float64" .) (eq . (floor .)) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
 {{- end }}
 
+{{/* The name of the listener for clients in the cluster. With an administrator its protocol is SASL_ and this name. */}}
+{{- define "tailrace.listener" -}}
+{{ ternary "SSL" "PLAINTEXT" (not (empty .Values.tls.secret)) }}
+{{- end }}
+
+{{/* The variables of a node, as a list. Of several with one name only the last remains: server-side apply rejects duplicates. */}}
+{{- define "tailrace.env" -}}
+{{- $all := include "tailrace.variables" . | fromYamlArray }}
+{{- range $index, $variable := $all }}
+{{- if kindIs "string" $variable }}{{ fail $variable }}{{ end }}
+{{- $isReplaced := false }}
+{{- range slice $all (add1 $index) }}{{ $isReplaced = or $isReplaced (eq .name $variable.name) }}{{ end }}
+{{- if not $isReplaced }}
+- {{ toJson $variable }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "tailrace.variables" -}}
+{{- $name := include "tailrace.name" . }}
+{{- $listener := include "tailrace.listener" . }}
+{{- $config := deepCopy (.Values.config | default dict) }}
+- { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: TAILRACE_LISTENERS, value: "{{ $listener }}://0.0.0.0:9092{{ if .isExternal }},EXTERNAL://0.0.0.0:9094{{ end }}" }
+- { name: TAILRACE_HTTP_HOST, value: "0.0.0.0" }
+- { name: TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, value: "{{ $name }}:9192" }
+- { name: TAILRACE_CLUSTER_BEGIN_NODES, valueFrom: { configMapKeyRef: { name: {{ $name }}-founders, key: nodes } } }
+- { name: TAILRACE_CLUSTER_SECRET_FILE, value: /etc/tailrace/cluster-secret }
+- { name: TAILRACE_CONTROLLED_SHUTDOWN_WAIT_MS, value: "{{ mul (sub .Values.gracePeriodSeconds 20) 1000 }}" }
+{{- if ne .part "storage" }}
+- { name: TAILRACE_NODE_STORAGE, value: none }
+{{- end }}
+{{- if .Values.tls.secret }}
+- { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls/{{ .Values.tls.file }}" }
+- { name: TAILRACE_HTTP_SECURITY_PROTOCOL, value: ssl }
+{{- end }}
+{{- if or .isExternal (.Values.admin).secret }}
+{{- $protocols := printf "%s:%s%s" $listener (ternary "" "SASL_" (empty (.Values.admin).secret)) $listener }}
+{{- if .isExternal }}{{ $protocols = printf "%s,EXTERNAL:%s" $protocols (.Values.external.protocol | default "SASL_SSL") }}{{ end }}
+- { name: TAILRACE_LISTENER_SECURITY_PROTOCOL_MAP, value: {{ quote $protocols }} }
+{{- end }}
+{{- if .isExternal }}
+- { name: HOST_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+{{- end }}
+{{- if (.Values.admin).secret }}
+- {{ include "tailrace.adminPassword" . }}
+- { name: TAILRACE_LISTENER_NAME_{{ $listener }}_SASL_ENABLED_MECHANISMS, value: "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN" }
+- { name: TAILRACE_AUTHORIZER_CLASS_NAME, value: org.apache.kafka.metadata.authorizer.StandardAuthorizer }
+- { name: TAILRACE_HTTP_AUTHENTICATION, value: basic }
+{{- $_ := set $config "super.users" (list (printf "User:%s" (include "tailrace.admin" .)) (get $config "super.users" | default list | join ";") | compact) }}
+{{- end }}
+{{- range $key, $value := $config }}
+{{- if kindIs "slice" $value }}
+{{- $items := list }}
+{{- range $value }}{{ $items = append $items (include "tailrace.text" .) }}{{ end }}
+{{- $value = join (get (dict "super.users" ";" "http.oidc.scope" " ") $key | default ",") $items }}
+{{- end }}
+- { name: TAILRACE_{{ $key | upper | replace "." "_" | replace "-" "_" }}, value: {{ include "tailrace.text" $value | quote }} }
+{{- end }}
+{{- with .Values.env }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* The address that a pod advertises to outside clients, as its start script computes it. */}}
+{{- define "tailrace.externalAddress" -}}
+{{- with .Values.external }}
+{{- if .domain }}$POD_NAME.{{ .domain }}{{ else }}$HOST_IP{{ end }}:
+{{- if eq .type "NodePort" }}$(({{ .nodePort | default 30000 | int }} + TAILRACE_NODE_ID)){{ else }}9094{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* The pod of a node; .part is storage or stateless, .resources its own. */}}
 {{- define "tailrace.pod" -}}
-{{- $name := include "tailrace.name" . -}}
-{{- $protocol := ternary "SSL" "PLAINTEXT" (ne .Values.tls.secret "") -}}
+{{- $listener := include "tailrace.listener" . -}}
+{{- $scheme := ternary "HTTPS" "HTTP" (eq $listener "SSL") -}}
+{{- $pod := .Values.pod | default dict -}}
+{{- $_ := set . "isExternal" (and (eq .part "storage") (.Values.external).enabled) -}}
 metadata:
   labels:
     {{- include "tailrace.selector" . | nindent 4 }}
     app.kubernetes.io/component: {{ .part }}
+    {{- with include "tailrace.podLabels" . }}{{ nindent 4 . }}{{ end }}
+  {{- with .Values.podAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
-  terminationGracePeriodSeconds: {{ .Values.gracePeriodSeconds }}
+  terminationGracePeriodSeconds: {{ int .Values.gracePeriodSeconds }}
+  {{- if and (include "tailrace.serviceAccount" .) (not $pod.serviceAccountName) }}
+  serviceAccountName: {{ include "tailrace.serviceAccount" . }}
+  {{- end }}
+  {{- if not (hasKey $pod "securityContext") }}
   securityContext:
     runAsNonRoot: true
+    {{- if not .Values.openShift }}
     runAsUser: 10001
     fsGroup: 10001
+    {{- end }}
     seccompProfile: { type: RuntimeDefault }
-  {{- if not (hasKey .Values.pod "affinity") }}
+  {{- end }}
+  {{- if not (hasKey $pod "affinity") }}
   affinity:
     podAntiAffinity:
       preferredDuringSchedulingIgnoredDuringExecution:
@@ -65,41 +193,34 @@ spec:
         - >-
           export TAILRACE_NODE_ID=$((${POD_NAME##*-} + {{ ternary 1 1001 (eq .part "storage") }}));
           export TAILRACE_CLUSTER_LISTENER=$(hostname -f):9192;
-          export TAILRACE_ADVERTISED_LISTENERS={{ $protocol }}://$(hostname -f):9092;
+          export TAILRACE_ADVERTISED_LISTENERS={{ $listener }}://$(hostname -f):9092{{ if .isExternal }},EXTERNAL://{{ include "tailrace.externalAddress" . }}{{ end }};
+          {{- if (.Values.admin).secret }}
+          password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g');
+          export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";";
+          {{- end }}
           exec bin/tailrace start
       env:
-        - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-        - { name: TAILRACE_LISTENERS, value: "{{ $protocol }}://0.0.0.0:9092" }
-        - { name: TAILRACE_HTTP_HOST, value: "0.0.0.0" }
-        - { name: TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, value: "{{ $name }}:9192" }
-        - { name: TAILRACE_CLUSTER_BEGIN_NODES, value: "{{ min 3 .Values.replicas }}" }
-        - { name: TAILRACE_CLUSTER_SECRET_FILE, value: /etc/tailrace/cluster-secret }
-        - { name: TAILRACE_CONTROLLED_SHUTDOWN_WAIT_MS, value: "{{ mul (sub .Values.gracePeriodSeconds 20) 1000 }}" }
-        {{- if ne .part "storage" }}
-        - { name: TAILRACE_NODE_STORAGE, value: none }
-        {{- end }}
-        {{- if .Values.tls.secret }}
-        - { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls/{{ .Values.tls.file }}" }
-        - { name: TAILRACE_HTTP_SECURITY_PROTOCOL, value: ssl }
-        {{- end }}
-        {{- range $key, $value := .Values.config }}
-        - { name: TAILRACE_{{ $key | upper | replace "." "_" | replace "-" "_" }}, value: {{ include "tailrace.text" $value | quote }} }
-        {{- end }}
-        {{- with .Values.env }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "tailrace.env" . | trim | nindent 8 }}
       ports:
         - { name: kafka, containerPort: 9092 }
         - { name: http, containerPort: 8080 }
         - { name: quorum, containerPort: 9192 }
         - { name: membership, containerPort: 9193 }
         - { name: bus, containerPort: 9194 }
+        {{- if .isExternal }}
+        - { name: external, containerPort: 9094 }
+        {{- end }}
       # An update stops the next pod when the replicas of this one are in sync: after a day at most.
       startupProbe:
-        httpGet: { path: "/readyz?replicas=in-sync", port: http, scheme: {{ ternary "HTTPS" "HTTP" (ne .Values.tls.secret "") }} }
+        httpGet: { path: "/readyz?replicas=in-sync", port: http, scheme: {{ $scheme }} }
         periodSeconds: 3
         failureThreshold: 28800
-      readinessProbe: { tcpSocket: { port: kafka }, periodSeconds: 3 }
+      # Fails while another cluster serves behind the same name. The limits let a busy node stay ready.
+      readinessProbe:
+        httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
+        periodSeconds: 3
+        timeoutSeconds: 10
+        failureThreshold: 3
       livenessProbe: { tcpSocket: { port: quorum }, periodSeconds: 10, failureThreshold: 6 }
       resources:
         {{- toYaml .resources | nindent 8 }}
@@ -109,15 +230,26 @@ spec:
         {{- if .Values.tls.secret }}
         - { name: tls, mountPath: /etc/tailrace-tls, readOnly: true }
         {{- end }}
+        {{- with .Values.volumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  {{- $further := concat ($pod.volumes | default list) (.Values.volumes | default list) }}
+  {{- $replaced := list }}
+  {{- range $further }}{{ $replaced = append $replaced .name }}{{ end }}
   volumes:
+    {{- if not (has "secret" $replaced) }}
     - { name: secret, secret: { secretName: {{ include "tailrace.secret" . }} } }
-    {{- if .Values.tls.secret }}
+    {{- end }}
+    {{- if and .Values.tls.secret (not (has "tls" $replaced)) }}
     - { name: tls, secret: { secretName: {{ .Values.tls.secret }} } }
     {{- end }}
-    {{- if ne .part "storage" }}
+    {{- if and (ne .part "storage") (not (has "data" $replaced)) }}
     - { name: data, emptyDir: {} }
     {{- end }}
-  {{- with .Values.pod }}
+    {{- with $further }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- with omit $pod "volumes" }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
 {{- end }}

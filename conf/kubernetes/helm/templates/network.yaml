@@ -21,7 +21,13 @@ kind: Service
 metadata:
   name: {{ $name }}-clients
   labels: {{- include "tailrace.labels" . | nindent 4 }}
+  {{- with ((.Values.services).clients).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- with ((.Values.services).clients).type }}
+  type: {{ . }}
+  {{- end }}
   selector: {{- include "tailrace.selector" . | nindent 4 }}
   ports:
     - { name: kafka, port: 9092 }
@@ -32,12 +38,19 @@ kind: Service
 metadata:
   name: {{ $name }}-http
   labels: {{- include "tailrace.labels" . | nindent 4 }}
+  {{- with ((.Values.services).http).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- with ((.Values.services).http).type }}
+  type: {{ . }}
+  {{- end }}
   selector:
     {{- include "tailrace.selector" . | nindent 4 }}
     app.kubernetes.io/component: {{ ternary "stateless" "storage" .Values.stateless.enabled }}
   ports:
     - { name: http, port: 8080 }
+{{- if ne (.Values.networkPolicy).enabled false }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -49,5 +62,9 @@ spec:
     matchLabels: {{- include "tailrace.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: 9092 }, { port: 8080 }]
+    - ports: [{ port: 9092 }, { port: 8080 }{{ if (.Values.external).enabled }}, { port: 9094 }{{ end }}]
     - from: [{ podSelector: { matchLabels: {{ include "tailrace.selector" . | fromYaml | toJson }} } }]
+    {{- with (.Values.networkPolicy).ingress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end }}

@@ -1,5 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- $name := include "tailrace.name" . }}
+{{- $stateless := include "tailrace.shorten" (list (printf "%s-stateless" $name) 52) }}
+# Every pod is a founder, so no second cluster begins while any of them has its volume. The number is not in the pod
+# template, where a change would restart all pods.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-founders
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+data:
+  nodes: "{{ int .Values.replicas | default 3 }}"
+{{- if (.Values.serviceAccount).create }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "tailrace.serviceAccount" . }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+  {{- with .Values.serviceAccount.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- end }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -41,7 +64,7 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}-stateless
+  name: {{ $stateless }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
 spec:
   serviceName: {{ $name }}
@@ -56,10 +79,10 @@ spec:
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
-  name: {{ $name }}-stateless
+  name: {{ $stateless }}
   labels: {{- include "tailrace.labels" . | nindent 4 }}
 spec:
-  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: {{ $name }}-stateless }
+  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: {{ $stateless }} }
   minReplicas: {{ .Values.stateless.minReplicas }}
   maxReplicas: {{ .Values.stateless.maxReplicas }}
   metrics:

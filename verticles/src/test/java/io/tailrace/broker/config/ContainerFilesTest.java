@@ -2,6 +2,7 @@
 package io.tailrace.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tailrace.broker.Golden;
 import io.tailrace.broker.peer.PeerAddress;
@@ -37,8 +38,13 @@ class ContainerFilesTest {
     private static final int HTTP = 8080;
     private static final String DOMAIN = ".default.svc.cluster.local";
 
+    private static final String PASSWORD = "a \"b\" \\n $HOME ${c} & d;";
+
     @TempDir
     Path dir;
+
+    /** The data of the rendered chart's ConfigMap. */
+    private Map<String, Object> configMap = Map.of();
 
     @Test
     void theComposeFilesNodesAreOneCluster() throws Exception {
@@ -100,12 +106,8 @@ class ContainerFilesTest {
 
     @Test
     void theStatefulSetsNodesAreOneCluster() throws Exception {
-        Map<String, Object> container = checkNodes(
-                yaml(KUBERNETES).stream()
-                        .filter(it -> "StatefulSet".equals(it.get("kind")))
-                        .findFirst()
-                        .orElseThrow(),
-                1);
+        Map<String, Object> container =
+                checkNodes(ofKind("StatefulSet", KUBERNETES).getFirst(), 1);
         Set<String> mounted = new HashSet<>();
         ((List<?>) container.get("volumeMounts"))
                 .forEach(it -> mounted.add(map(it).get("mountPath").toString()));
@@ -128,11 +130,8 @@ class ContainerFilesTest {
         assertThat(named).hasSizeGreaterThan(8);
         assertThat(KnownKeys.variables().keySet()).containsAll(named.keySet());
 
-        Path rendered = dir.resolve("chart.yaml");
-        if (render(rendered)) {
-            List<Map<String, Object>> sets = yaml(rendered).stream()
-                    .filter(it -> "StatefulSet".equals(it.get("kind")))
-                    .toList();
+        List<Map<String, Object>> sets = render("stateless.enabled=true");
+        if (!sets.isEmpty()) {
             assertThat(sets).hasSize(2);
             Map<String, Object> storing = checkNodes(sets.getFirst(), 1);
             Map<String, Object> stateless = checkNodes(sets.getLast(), 1001);
@@ -144,19 +143,45 @@ class ContainerFilesTest {
         }
     }
 
-    /** Whether there is a Helm to do it. */
-    private static boolean render(Path to) throws Exception {
+    @Test
+    void theChartsAdministratorAndExternalListenerAreAccepted() throws Exception {
+        List<Map<String, Object>> sets = render(
+                "admin.secret=admin,external.enabled=true,external.type=NodePort,external.protocol=SASL_PLAINTEXT");
+        assumeFalse(sets.isEmpty(), "needs helm");
+        Map<String, Object> pod =
+                map(map(map(sets.getFirst().get("spec")).get("template")).get("spec"));
+        BrokerConfig config = load(environment(map(((List<?>) pod.get("containers")).getFirst()), "tailrace-1"));
+        assertThat(config.listeners().bound()).hasSize(2).allMatch(ListenerAddress::asksForPassword);
+        assertThat(config.listeners().advertised())
+                .extracting(ListenerAddress::toString)
+                .containsExactly("PLAINTEXT://tailrace-1.tailrace" + DOMAIN + ":9092", "EXTERNAL://192.0.2.1:30002");
+        assertThat(config.security().sasl())
+                .hasEntrySatisfying("PLAINTEXT", it -> {
+                    assertThat(it.mechanisms()).contains("PLAIN");
+                    assertThat(it.users()).isEqualTo(Map.of("admin", PASSWORD));
+                })
+                .hasEntrySatisfying(
+                        "EXTERNAL", it -> assertThat(it.mechanisms()).doesNotContain("PLAIN"));
+    }
+
+    /** Returns the chart's StatefulSets, or none if Helm is not installed. */
+    private List<Map<String, Object>> render(String values) throws Exception {
+        Path rendered = dir.resolve("chart.yaml");
         try {
-            Process helm = new ProcessBuilder(
-                            "helm", "template", "tailrace", CHART.toString(), "--set", "stateless.enabled=true")
+            Process helm = new ProcessBuilder("helm", "template", "tailrace", CHART.toString(), "--set", values)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
-                    .redirectOutput(to.toFile())
+                    .redirectOutput(rendered.toFile())
                     .start();
             assertThat(helm.waitFor()).isZero();
-            return true;
         } catch (IOException noHelm) {
-            return false;
+            return List.of();
         }
+        configMap = map(ofKind("ConfigMap", rendered).getFirst().get("data"));
+        return ofKind("StatefulSet", rendered);
+    }
+
+    private static List<Map<String, Object>> ofKind(String kind, Path file) throws Exception {
+        return yaml(file).stream().filter(it -> kind.equals(it.get("kind"))).toList();
     }
 
     /**
@@ -203,7 +228,7 @@ class ContainerFilesTest {
                             listener.busPort()));
             assertThat(ports)
                     .containsKeys(
-                            probe(container, "readinessProbe", "tcpSocket"),
+                            probe(container, "readinessProbe", "httpGet"),
                             probe(container, "livenessProbe", "tcpSocket"),
                             probe(container, "startupProbe", "httpGet"));
         }
@@ -259,15 +284,27 @@ class ContainerFilesTest {
         return Path.of(variables(container, "tailrace-0").get("TAILRACE_CLUSTER_SECRET_FILE"));
     }
 
-    private static Map<String, String> variables(Map<String, Object> container, String podName) {
+    private Map<String, String> variables(Map<String, Object> container, String podName) {
         Map<String, String> variables = new HashMap<>();
         for (Object variable : (List<?>) container.get("env")) {
             Map<String, Object> it = map(variable);
             variables.put(
                     it.get("name").toString(),
-                    it.containsKey("value") ? it.get("value").toString() : podName);
+                    it.containsKey("value") ? it.get("value").toString() : resolve(map(it.get("valueFrom")), podName));
         }
         return variables;
+    }
+
+    private String resolve(Map<String, Object> source, String podName) {
+        if (source.containsKey("configMapKeyRef")) {
+            return configMap
+                    .get(map(source.get("configMapKeyRef")).get("key").toString())
+                    .toString();
+        }
+        if (source.containsKey("secretKeyRef")) {
+            return PASSWORD + "\n";
+        }
+        return "status.hostIP".equals(map(source.get("fieldRef")).get("fieldPath")) ? "192.0.2.1" : podName;
     }
 
     private Map<String, Object> environment(Map<String, Object> container, String podName) throws Exception {

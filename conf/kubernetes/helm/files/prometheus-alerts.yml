@@ -1,0 +1,122 @@
+# Alerts for Prometheus: rule_files: [prometheus-alerts.yml]. The job that scrapes the nodes is to be called tailrace.
+groups:
+  - name: tailrace
+    rules:
+      - alert: TailraceNodeDown
+        expr: up{job="tailrace"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+
+      - alert: TailracePartitionsWithoutLeader
+        expr: max by (job) (tailrace_cluster_partitions_offline) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions have no leader: nobody can write to them or read them"
+
+      - alert: TailracePartitionsUnderReplicated
+        expr: max by (job) (tailrace_cluster_partitions_under_replicated) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions have replicas that are not in sync"
+
+      - alert: TailraceOverloaded
+        expr: avg_over_time(tailrace_overload[10m]) > 0.5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} slows producers down; the cause is: {{ $labels.cause }}"
+
+      - alert: TailraceMovesLackSpace
+        expr: max by (job) (tailrace_moves_missing_bytes) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "replicas cannot move to other nodes: {{ $value | humanize1024 }}B of disk space are missing"
+
+      - alert: TailraceMoveDoesNotCatchUp
+        expr: max by (job) (tailrace_moves_slow_copies) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} copies are slower than their producers; raise replica.move.max.bytes.per.second, or cancel the moves"
+
+      - alert: TailraceDiskFailed
+        expr: tailrace_disk_online == 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.directory }} on {{ $labels.instance }} is out of service"
+
+      - alert: TailraceDiskAlmostFull
+        expr: tailrace_disk_usable_bytes / tailrace_disk_total_bytes < 0.1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} is free where {{ $labels.directory }} of {{ $labels.instance }} is"
+
+      - alert: TailraceDiskFullWithinADay
+        expr: predict_linear(tailrace_disk_usable_bytes[6h], 86400) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.directory }} on {{ $labels.instance }} will be full within a day, if it goes on as in the last six hours"
+
+      - alert: TailraceStateNearLimit
+        expr: tailrace_state_bytes / tailrace_state_limit_bytes > 0.8 or increase(tailrace_state_overflows_total[10m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has almost no heap left for {{ $labels.kind }}"
+
+      - alert: TailraceDiskSlow
+        expr: histogram_quantile(0.99, sum by (le, instance) (rate(tailrace_log_sync_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "one sync in a hundred takes more than {{ $value | humanizeDuration }} on {{ $labels.instance }}; writers wait for it"
+
+      - alert: TailraceRequestsFail
+        expr: sum by (instance, api) (rate(tailrace_listener_request_failures_total[5m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fails to answer {{ $labels.api }}; see its log"
+
+      - alert: TailraceConnectionsRefused
+        expr: sum by (instance) (rate(tailrace_listener_connections_refused_total[5m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} turns Kafka clients away: a limit of connections is reached"
+
+      - alert: TailraceGroupFallsBehind
+        expr: |
+          min_over_time(tailrace_group_lag_records[30m]) > 1000
+            and deriv(tailrace_group_lag_records[30m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.group }} is {{ $value }} records behind in {{ $labels.topic }}-{{ $labels.partition }}, and falls further"
+
+      - alert: TailraceBrowsersRefused
+        expr: sum by (instance) (rate(tailrace_gateway_handshakes_total{outcome="refused"}[5m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no room for more browsers"
+
+      - alert: TailraceBackupIsOld
+        expr: tailrace_backup_age_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest point of the backup is {{ $value | humanizeDuration }} old; tailrace backup status shows why"
+
+      - alert: TailraceFilesRunOut
+        expr: process_files_open_files / process_files_max_files > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the files open that it may open"

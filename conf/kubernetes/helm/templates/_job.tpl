@@ -1,0 +1,142 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+{{/*
+A hook that runs commands against the cluster. .task names it, .hook says when, and .script gets the connection's options
+as "$@", followed by .arguments. Its pod lacks the release's selector labels, so no service sends clients to it.
+*/}}
+{{- define "tailrace.job" -}}
+{{- $name := include "tailrace.name" . -}}
+{{- $pod := .Values.pod | default dict -}}
+{{- $given := join " " .arguments -}}
+{{- $options := list "-s" (printf "%s-clients:9092" $name) -}}
+{{- if and .Values.tls.secret (not (has "--tls" .arguments)) }}{{ $options = append $options "--tls" }}{{ end -}}
+{{- $trusts := and .Values.tls.secret (not (contains "ssl.truststore" $given)) -}}
+{{- $isAdmin := and (.Values.admin).secret (not (regexMatch "--login|--command-config|sasl\\.jaas" $given)) -}}
+{{- if $isAdmin }}{{ $options = concat $options (list "--login" (include "tailrace.admin" .)) }}{{ end -}}
+{{- /* Other volumes may be attached to a node's machine, or exist only there. */ -}}
+{{- $volumes := list }}{{ $mounts := list -}}
+{{- range $volume := .Values.volumes }}
+{{- if or $volume.secret $volume.configMap }}
+{{- $volumes = append $volumes $volume }}
+{{- range $.Values.volumeMounts }}{{ if eq .name $volume.name }}{{ $mounts = append $mounts . }}{{ end }}{{ end }}
+{{- end }}
+{{- end -}}
+{{- if $trusts }}
+{{- $items := list (dict "key" (.Values.tls.ca | default "ca.crt") "path" "ca.crt") }}
+{{- $volumes = append $volumes (dict "name" "tailrace-ca" "secret" (dict "secretName" .Values.tls.secret "optional" true "items" $items)) }}
+{{- $mounts = append $mounts (dict "name" "tailrace-ca" "mountPath" "/etc/tailrace-ca" "readOnly" true) }}
+{{- end -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ include "tailrace.shorten" (list (printf "%s-%s" $name .task) 63) }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: {{ .hook }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 2
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: {{ .task }}
+        {{- with include "tailrace.podLabels" . }}{{ nindent 8 . }}{{ end }}
+      {{- with (.Values.jobs).podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- /* An account that the chart creates may not exist before the upgrade. */}}
+      {{- if and (.Values.serviceAccount).name (not .Values.serviceAccount.create) (not $pod.serviceAccountName) }}
+      serviceAccountName: {{ .Values.serviceAccount.name }}
+      {{- end }}
+      {{- if not (hasKey $pod "securityContext") }}
+      securityContext:
+        runAsNonRoot: true
+        {{- if not .Values.openShift }}
+        runAsUser: 10001
+        {{- end }}
+        seccompProfile: { type: RuntimeDefault }
+      {{- end }}
+      {{- /* The rules that keep nodes apart could leave no machine for this pod. */}}
+      {{- with ($pod.affinity).nodeAffinity }}
+      affinity: { nodeAffinity: {{ toJson . }} }
+      {{- end }}
+      {{- with pick $pod "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "runtimeClassName" "schedulerName" "securityContext" "serviceAccountName" "automountServiceAccountToken" "dnsConfig" "hostAliases" }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+      containers:
+        - name: {{ .task }}
+          image: {{ include "tailrace.image" . }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          command:
+            - sh
+            - -c
+            - |
+              {{- if $trusts }}
+              if [ -s /etc/tailrace-ca/ca.crt ]; then
+                set -- -X ssl.truststore.type=PEM -X ssl.truststore.location=/etc/tailrace-ca/ca.crt "$@"
+              fi
+              {{- end }}
+              {{- if $isAdmin }}
+              # Drops a final line break, as the nodes do.
+              export TAILRACE_PASSWORD="$(printf %s "$ADMIN_PASSWORD")"
+              {{- end }}
+              {{- .script | trim | nindent 14 }}
+            - {{ .task }}
+          args: {{ concat $options .arguments | toStrings | toJson }}
+          {{- if or $isAdmin .env }}
+          env:
+            {{- if $isAdmin }}
+            - {{ include "tailrace.adminPassword" . }}
+            {{- end }}
+            {{- with .env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- end }}
+          {{- with (.Values.jobs).resources }}
+          resources: {{ toJson . }}
+          {{- else }}
+          resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 512Mi } }
+          {{- end }}
+          {{- with $mounts }}
+          volumeMounts: {{- toYaml . | nindent 12 }}
+          {{- end }}
+      {{- with $volumes }}
+      volumes: {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
+
+{{/*
+Empties nodes where the chart cannot know if any is removed. A failure then counts only if a pod beyond "replicas" exists:
+a broken cluster must not prevent the rollback that repairs it, and before the first installation there is no cluster.
+*/}}
+{{- define "tailrace.scaleIfNeeded" -}}
+{{- $name := include "tailrace.name" . -}}
+bin/tailrace scale {{ int .Values.replicas }} "$@" && exit
+if ! getent hosts kubernetes.default > /dev/null; then
+  echo "DNS does not respond, so it is unknown whether pods would be removed." >&2
+  exit 1
+fi
+for ordinal in $(seq {{ int .Values.replicas }} {{ add .Values.replicas 15 }}); do
+  if getent hosts "{{ $name }}-$ordinal.{{ $name }}" > /dev/null; then
+    echo "{{ $name }}-$ordinal would be removed, but was not emptied." >&2
+    exit 1
+  fi
+done
+echo "Ignoring the failure, as no running pod is removed."
+{{- end }}
+
+{{/*
+The nodes' configuration has the administrator only for PLAIN, and HTTP needs a SCRAM password. One that works is not set
+again, as that would end the tokens that the administrator has issued.
+*/}}
+{{- define "tailrace.createAdmin" -}}
+for attempt in $(seq 120); do
+  bin/tailrace users "$@" -X sasl.mechanism=SCRAM-SHA-512 > /dev/null 2>&1 && exit
+  printf '%s\n' "$TAILRACE_PASSWORD" | bin/tailrace users set {{ include "tailrace.admin" . }} "$@" -X sasl.mechanism=PLAIN && exit
+  echo "Attempt $attempt of 120 failed." >&2
+  sleep 5
+done
+exit 1
+{{- end }}

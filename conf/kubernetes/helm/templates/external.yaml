@@ -1,0 +1,52 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{- if (.Values.external).enabled }}
+{{- $name := include "tailrace.name" . }}
+{{- $external := .Values.external }}
+{{- $type := $external.type | default "LoadBalancer" }}
+{{- if and (hasSuffix "SSL" ($external.protocol | default "SASL_SSL")) (not .Values.tls.secret) }}
+{{- fail "external.protocol uses TLS, which needs tls.secret" }}
+{{- end }}
+{{- if and (eq $type "LoadBalancer") (not $external.domain) }}
+{{- fail "external.type LoadBalancer needs external.domain: pods advertise POD.DOMAIN" }}
+{{- end }}
+{{- /* 0 is the service to bootstrap from; the others are node ids. */}}
+{{- range $node := until (int (add1 .Values.replicas)) }}
+{{- $target := ternary $name (printf "%s-%d" $name (sub $node 1)) (eq $node 0) }}
+{{- $annotations := deepCopy ($external.annotations | default dict) }}
+{{- if $external.domain }}
+{{- $_ := set $annotations "external-dns.alpha.kubernetes.io/hostname" (printf "%s.%s" $target $external.domain) }}
+{{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "tailrace.shorten" (list (printf "%s-external" $target) 63) }}
+  labels: {{- include "tailrace.labels" $ | nindent 4 }}
+  {{- with $annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ $type }}
+  {{- if and (eq $type "LoadBalancer") $external.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson $external.loadBalancerSourceRanges }}
+  {{- end }}
+  {{- if $node }}
+  # Keeps the clients' addresses, for rules and quotas.
+  externalTrafficPolicy: Local
+  # A node can lead partitions before all its replicas are in sync and its pod is ready.
+  publishNotReadyAddresses: true
+  {{- end }}
+  selector:
+    {{- include "tailrace.selector" $ | nindent 4 }}
+    app.kubernetes.io/component: storage
+    {{- if $node }}
+    statefulset.kubernetes.io/pod-name: {{ $target }}
+    {{- end }}
+  ports:
+    - name: external
+      port: 9094
+      {{- if eq $type "NodePort" }}
+      nodePort: {{ add ($external.nodePort | default 30000) $node }}
+      {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,27 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{- $prometheus := .Values.prometheus | default dict }}
+{{- $labels := merge dict ($prometheus.labels | default dict) (include "tailrace.labels" . | fromYaml) }}
+{{- if $prometheus.podMonitor }}
+{{- $endpoint := merge (deepCopy ($prometheus.endpoint | default dict)) (dict "port" "http" "path" "/metrics" "scheme" (ternary "http" "https" (empty .Values.tls.secret))) }}
+{{- /* The alerts expect this job. */}}
+{{- $_ := set $endpoint "relabelings" (prepend ($endpoint.relabelings | default list) (dict "action" "replace" "targetLabel" "job" "replacement" "tailrace")) }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "tailrace.name" . }}
+  labels: {{- toYaml $labels | nindent 4 }}
+spec:
+  selector:
+    matchLabels: {{- include "tailrace.selector" . | nindent 6 }}
+  podMetricsEndpoints: {{- list $endpoint | toYaml | nindent 4 }}
+{{- end }}
+{{- if $prometheus.rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "tailrace.name" . }}
+  labels: {{- toYaml $labels | nindent 4 }}
+spec: {{- .Files.Get "files/prometheus-alerts.yml" | fromYaml | toYaml | nindent 2 }}
+{{- end }}
