@@ -34,6 +34,7 @@ import io.tailrace.cluster.metadata.ControllerReply.Done;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ControllerRequest.BrokerHeartbeat;
+import io.tailrace.cluster.metadata.ControllerRequest.ChangeMirror;
 import io.tailrace.cluster.metadata.ControllerRequest.CreateTopics;
 import io.tailrace.cluster.metadata.ControllerRequest.UnregisterBroker;
 import io.tailrace.cluster.metadata.LogPosition;
@@ -249,9 +250,9 @@ public final class ControllerVerticle extends VerticleBase {
         take(new Submitted(id, request, seed(request)));
     }
 
-    /** Drawn only for requests that need it: heartbeats come every second, and randomness is expensive. */
+    /** Drawn only for requests that can create topics: heartbeats come every second, and randomness is expensive. */
     private TopicIds.Seed seed(ControllerRequest request) {
-        return request instanceof CreateTopics
+        return request instanceof CreateTopics || request instanceof ChangeMirror
                 ? new TopicIds.Seed(random.nextLong(), random.nextLong())
                 : TopicIds.Seed.NONE;
     }
