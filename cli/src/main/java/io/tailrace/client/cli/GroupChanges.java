@@ -79,7 +79,7 @@ final class GroupChanges {
             next.forEach((partition, offset) ->
                     table.row(partition.topic(), partition.partition(), committed.get(partition), offset));
             if (call.has("--yes")) {
-                commit(cluster, node, group, next);
+                commit(cluster, node, group, next, Map.of());
             }
             CommandOutput.print(call, table);
             if (!call.has("--yes")) {
@@ -89,7 +89,13 @@ final class GroupChanges {
         }
     }
 
-    static void commit(Cluster cluster, int node, String group, Map<TopicPartition, Long> next) {
+    /** @param metadata of the offsets that have some */
+    static void commit(
+            Cluster cluster,
+            int node,
+            String group,
+            Map<TopicPartition, Long> next,
+            Map<TopicPartition, String> metadata) {
         OffsetCommitRequestData request = new OffsetCommitRequestData().setGroupId(group);
         Offsets.byTopic(next.keySet()).forEach((topic, numbers) -> request.topics()
                 .add(new OffsetCommitRequestTopic()
@@ -97,7 +103,8 @@ final class GroupChanges {
                         .setPartitions(numbers.stream()
                                 .map(number -> new OffsetCommitRequestPartition()
                                         .setPartitionIndex(number)
-                                        .setCommittedMetadata("")
+                                        .setCommittedMetadata(
+                                                metadata.getOrDefault(new TopicPartition(topic, number), ""))
                                         .setCommittedOffset(next.getOrDefault(new TopicPartition(topic, number), 0L)))
                                 .toList())));
         cluster.node(node, request, new OffsetCommitResponseData()).topics().forEach(topic -> topic.partitions()

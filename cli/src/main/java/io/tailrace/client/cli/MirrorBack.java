@@ -12,14 +12,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
@@ -42,8 +44,21 @@ final class MirrorBack {
     private final boolean isDryRun;
     private final Table table = new Table("TOPIC", "PARTITION", "SWITCHED-AT", "TO-COPY", "ONLY-AT-SOURCE", "OFFSETS");
 
-    /** By group. Each becomes the source's offset when its partition is copied. */
-    private final Map<String, Map<TopicPartition, Long>> offsets = new TreeMap<>();
+    private final List<String> leftBehind = new ArrayList<>();
+
+    /** The topics in which the source has records of its own. */
+    private final Set<String> writtenAtSource = new HashSet<>();
+
+    private List<ReturningGroup> groups = List.of();
+
+    /**
+     * The outcome of a run.
+     *
+     * @param table a row for each partition
+     * @param sourceEnds the sum of the source's end offsets, for each topic whose records there are all here too
+     * @param leftBehind a sentence about each thing that the source did not get
+     */
+    record Result(Table table, Map<String, Long> sourceEnds, List<String> leftBehind) {}
 
     MirrorBack(Cluster here, Cluster source, boolean isDryRun) {
         this.here = here;
@@ -51,8 +66,8 @@ final class MirrorBack {
         this.isDryRun = isDryRun;
     }
 
-    /** Returns a row for each partition. */
-    Table run(List<String> topics) {
+    /** @param otherCopies the mirrored topics that stay; null if the user has named the topics, and so expects no others to go back */
+    Result run(List<String> topics, @Nullable Set<String> otherCopies) {
         if (Objects.equals(
                 here.topics(List.of()).clusterId(), source.topics(List.of()).clusterId())) {
             throw new CommandException("the source is this cluster; name the old cluster, and this one with --server");
@@ -63,23 +78,61 @@ final class MirrorBack {
         if (!isDryRun && !ends.equals(Offsets.committedEnds(here, partitions))) {
             throw new CommandException("transactions are open here; stop their producers, and wait until they end");
         }
-        readGroups(topics);
+        groups = ReturningGroup.read(here, topics);
+        Map<TopicPartition, Long> starts = Offsets.at(here, partitions, Moment.EARLIEST);
         Map<TopicPartition, Long> sourceEnds = ends(source, partitions);
         for (TopicPartition partition : partitions) {
             long end = ends.getOrDefault(partition, 0L);
-            sourceEnds.computeIfPresent(partition, (it, sourceEnd) -> sourceEnd + copy(it, end, sourceEnd));
+            long start = starts.getOrDefault(partition, 0L);
+            sourceEnds.computeIfPresent(partition, (it, sourceEnd) -> sourceEnd + copy(it, start, end, sourceEnd));
         }
         if (!isDryRun) {
             if (!ends.equals(ends(here, partitions)) || !sourceEnds.equals(ends(source, partitions))) {
                 throw new CommandException(
                         "producers still write, here or at the source; stop them, and run this again");
             }
-            offsets.forEach((group, next) -> Retry.with(() -> {
-                GroupChanges.commit(source, source.coordinator(group), group, next);
-                return true;
-            }));
+            groups.forEach(this::commit);
         }
-        return table;
+        if (otherCopies != null) {
+            findOwnTopics(topics, otherCopies);
+        }
+        Map<String, Long> sums = new TreeMap<>();
+        sourceEnds.forEach((partition, end) -> sums.merge(partition.topic(), end, Long::sum));
+        sums.keySet().removeAll(writtenAtSource);
+        return new Result(table, sums, leftBehind);
+    }
+
+    /** A group that the source rejects does not keep the others from going back. */
+    private void commit(ReturningGroup group) {
+        try {
+            Retry.with(() -> {
+                group.commit(source);
+                return true;
+            });
+        } catch (CommandException | KafkaException rejected) {
+            leftBehind.add("the source lacks the offsets of " + group.id() + " (" + rejected.getMessage() + ")");
+        }
+    }
+
+    /** Names the topics that were created in this cluster and have records. */
+    private void findOwnTopics(List<String> topics, Set<String> otherCopies) {
+        Set<String> returned = Set.copyOf(topics);
+        List<TopicPartition> partitions = here.topics(null).topics().stream()
+                .filter(it -> !it.isInternal() && !returned.contains(it.name()) && !otherCopies.contains(it.name()))
+                .flatMap(it -> it.partitions().stream().map(one -> new TopicPartition(it.name(), one.partitionIndex())))
+                .toList();
+        Map<TopicPartition, Long> starts = Offsets.available(here, partitions, Moment.EARLIEST);
+        Map<TopicPartition, Long> ends = Offsets.available(here, partitions, Moment.LATEST);
+        List<String> names = partitions.stream()
+                .filter(it -> ends.getOrDefault(it, Long.MAX_VALUE) > starts.getOrDefault(it, 0L))
+                .map(TopicPartition::topic)
+                .distinct()
+                .sorted()
+                .toList();
+        if (!names.isEmpty()) {
+            leftBehind.add("these topics were created here, and their records stay behind: " + String.join(", ", names)
+                    + "; create them at the source, and name them in another run");
+        }
     }
 
     private void checkSourceHas(List<TopicPartition> partitions) {
@@ -102,26 +155,19 @@ final class MirrorBack {
         return ends;
     }
 
-    private void readGroups(List<String> topics) {
-        for (int node : here.nodes()) {
-            List<String> groups = Groups.all(here, node).stream()
-                    .filter(it -> !ShareGroups.isOne(it))
-                    .map(ListedGroup::groupId)
-                    .toList();
-            offsets.putAll(Groups.committed(here, node, groups));
-        }
-        offsets.values().forEach(committed -> committed.keySet().removeIf(it -> !topics.contains(it.topic())));
-        offsets.values().removeIf(Map::isEmpty);
-    }
-
     /** Returns the number of records that the source lacked. */
-    private long copy(TopicPartition partition, long end, long sourceEnd) {
+    private long copy(TopicPartition partition, long start, long end, long sourceEnd) {
         long switchedAt = Math.min(sourceEnd, Retry.with(() -> switchOffset(partition)));
+        if (start > sourceEnd) {
+            leftBehind.add("offsets " + sourceEnd + " to " + (start - 1) + " of " + partition
+                    + " were deleted here before they went back");
+        }
         Records ours = new Records(TopicReader.between(here, partition, switchedAt, end));
         Records theirs = new Records(TopicReader.between(source, partition, switchedAt, sourceEnd));
         // The groups that are past the switch, by their offset here.
         TreeMap<Long, List<Map<TopicPartition, Long>>> waiting = new TreeMap<>();
-        offsets.values().stream()
+        groups.stream()
+                .map(ReturningGroup::offsets)
                 .filter(it -> it.getOrDefault(partition, -1L) > switchedAt)
                 .forEach(it -> waiting.computeIfAbsent(it.get(partition), first -> new ArrayList<>())
                         .add(it));
@@ -153,6 +199,9 @@ final class MirrorBack {
         theirs.skipAll();
         move(waiting, partition, Math.min(sourceEnd + copied, theirs.firstSkipped));
         isShifted |= sourceEnd + copied != end;
+        if (theirs.skipped > 0) {
+            writtenAtSource.add(partition.topic());
+        }
         table.row(
                 partition.topic(),
                 partition.partition(),
@@ -163,9 +212,10 @@ final class MirrorBack {
         return copied;
     }
 
-    private static void move(Map<Long, List<Map<TopicPartition, Long>>> groups, TopicPartition partition, long offset) {
-        groups.values().forEach(some -> some.forEach(it -> it.put(partition, offset)));
-        groups.clear();
+    private static void move(
+            Map<Long, List<Map<TopicPartition, Long>>> waiting, TopicPartition partition, long offset) {
+        waiting.values().forEach(some -> some.forEach(it -> it.put(partition, offset)));
+        waiting.clear();
     }
 
     /** Where the source's epochs end in the log here; 0 for a partition that was created after the switch. */

@@ -19,8 +19,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,9 +40,10 @@ import org.jspecify.annotations.Nullable;
 /** {@code tailrace mirror}: moves from another cluster to this one, with the same offsets. The nodes copy; these commands start and end that. */
 final class MirrorVerbs {
     private static final String PASSWORD = "TAILRACE_SOURCE_PASSWORD";
+    private static final String SWITCHED = "switched";
 
-    /** Kafka's protocol has no longer text. */
-    private static final int LONGEST_VALUE = Short.MAX_VALUE;
+    /** The limit of a string in Kafka's protocol. */
+    private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
 
     private MirrorVerbs() {}
 
@@ -59,7 +62,7 @@ final class MirrorVerbs {
                 new Verb(
                         "mirror status",
                         "",
-                        "Shows how far each topic is behind, and what is not copied.",
+                        "Shows how far each topic is behind, and what is not copied. Exits with 1 if the mirror has a problem.",
                         MirrorVerbs::status),
                 new Verb(
                         "mirror switch",
@@ -72,6 +75,11 @@ final class MirrorVerbs {
                                 "N",
                                 "fail if the source's records or offsets change within this time (1000)"),
                         Option.flag("--force", "the source is lost: switch with what is copied")),
+                new Verb(
+                        "mirror truncate",
+                        "TOPIC...",
+                        "Deletes the records that the source has lost from these copies, and continues copying. To keep them, use mirror switch --force.",
+                        call -> command(call, MirrorProtocol.TRUNCATE, topicArguments(call))),
                 new Verb(
                         "mirror back",
                         "HOST:PORT [TOPIC...]",
@@ -111,29 +119,49 @@ final class MirrorVerbs {
     }
 
     private static int back(TypedCommand call) throws IOException {
-        List<String> topics = call.words().size() > 1
-                ? call.words().subList(1, call.words().size())
-                : rows(call).stream()
-                        .filter(row -> row.name().startsWith(MirrorProtocol.TOPIC)
-                                && row.value().startsWith("switched"))
-                        .map(row -> row.name().substring(MirrorProtocol.TOPIC.length()))
-                        .toList();
+        boolean isForAll = call.words().size() == 1;
+        List<String> topics =
+                new ArrayList<>(call.words().stream().skip(1).distinct().toList());
+        Set<String> otherCopies = new HashSet<>();
+        for (DescribeConfigsResourceResult row : isForAll ? rows(call) : List.<DescribeConfigsResourceResult>of()) {
+            if (row.name().startsWith(MirrorProtocol.TOPIC)) {
+                (row.value().startsWith(SWITCHED) ? topics : otherCopies)
+                        .add(row.name().substring(MirrorProtocol.TOPIC.length()));
+            }
+        }
         if (topics.isEmpty()) {
             throw new CommandException("no topic is switched; before a switch, tailrace mirror stop is the way back");
         }
+        MirrorBack.Result result;
         try (Cluster here = Server.cluster(call);
                 Cluster source = new Server(Address.list(call.word(0)), sourceProperties(call)).cluster()) {
-            return CommandOutput.print(
-                    call,
-                    new MirrorBack(here, source, call.has("--dry-run"))
-                            .run(topics.stream().distinct().toList()));
+            result = new MirrorBack(here, source, call.has("--dry-run")).run(topics, isForAll ? otherCopies : null);
+        }
+        CommandOutput.print(call, result.table());
+        if (!call.has("--dry-run")) {
+            reportReturn(call, result.sourceEnds());
+        }
+        if (!result.leftBehind().isEmpty()) {
+            throw new CommandException(String.join("; ", result.leftBehind()));
+        }
+        return 0;
+    }
+
+    /** Tells the mirror which of the source's records came from here. The records are safe without it, and earlier releases reject it. */
+    private static void reportReturn(TypedCommand call, Map<String, Long> sourceEnds) {
+        Map<String, String> arguments = new TreeMap<>();
+        sourceEnds.forEach((topic, end) -> arguments.put(MirrorProtocol.TOPIC + topic, Long.toString(end)));
+        try {
+            send(call, MirrorProtocol.BACK, arguments);
+        } catch (CommandException rejected) {
+            call.err().println("The status will list the returned records as missing here: " + rejected.getMessage());
         }
     }
 
     private static int start(TypedCommand call) throws IOException {
         if (!call.word(0).contains(":")) {
             throw new MisuseException("the source is HOST:PORT, not '" + call.word(0) + "'"
-                    + DidYouMean.question(call.word(0), List.of("status", "switch", "back", "stop")));
+                    + DidYouMean.question(call.word(0), List.of("status", "switch", "truncate", "back", "stop")));
         }
         Map<String, String> arguments = new TreeMap<>();
         arguments.put(
@@ -146,7 +174,10 @@ final class MirrorVerbs {
         }
         sourceProperties(call).forEach((name, value) -> arguments.put(MirrorProtocol.CLIENT + name, value));
         command(call, MirrorProtocol.START, arguments);
-        return call.has("--json") ? 0 : show(call, false);
+        if (!call.has("--json")) {
+            show(call, false);
+        }
+        return 0;
     }
 
     private static Map<String, String> sourceProperties(TypedCommand call) throws IOException {
@@ -178,9 +209,14 @@ final class MirrorVerbs {
         return properties;
     }
 
-    private static int switchTopics(TypedCommand call) {
+    private static Map<String, String> topicArguments(TypedCommand call) {
         Map<String, String> arguments = new TreeMap<>();
         call.words().forEach(topic -> arguments.put(MirrorProtocol.TOPIC + topic, ""));
+        return arguments;
+    }
+
+    private static int switchTopics(TypedCommand call) {
+        Map<String, String> arguments = topicArguments(call);
         call.number("--quiet-ms").ifPresent(ms -> arguments.put(MirrorProtocol.QUIET_MS, Integer.toString(ms)));
         if (call.has("--force")) {
             arguments.put(MirrorProtocol.FORCE, "");
@@ -189,13 +225,18 @@ final class MirrorVerbs {
     }
 
     private static int command(TypedCommand call, String name, Map<String, String> arguments) {
+        return CommandOutput.say(call, send(call, name, arguments));
+    }
+
+    /** Returns the report of a command. */
+    private static String send(TypedCommand call, String name, Map<String, String> arguments) {
         AlterConfigsResource resource = new AlterConfigsResource()
                 .setResourceType(MirrorProtocol.RESOURCE_TYPE)
                 .setResourceName(name);
         arguments.forEach((key, value) -> {
-            if (value.getBytes(StandardCharsets.UTF_8).length > LONGEST_VALUE) {
+            if (value.getBytes(StandardCharsets.UTF_8).length > MAX_VALUE_BYTES) {
                 throw new MisuseException(
-                        key.replace(MirrorProtocol.CLIENT, "") + " is longer than " + LONGEST_VALUE + " bytes");
+                        key.replace(MirrorProtocol.CLIENT, "") + " is longer than " + MAX_VALUE_BYTES + " bytes");
             }
             resource.configs().add(new AlterableConfig().setName(key).setValue(value));
         });
@@ -203,13 +244,13 @@ final class MirrorVerbs {
                 new IncrementalAlterConfigsRequestData().setValidateOnly(call.has("--dry-run"));
         request.resources().add(resource);
         try (Cluster cluster = Server.cluster(call)) {
-            return CommandOutput.say(call, Retry.with(() -> {
+            return Retry.with(() -> {
                 var response = cluster.any(request, new IncrementalAlterConfigsResponseData())
                         .responses()
                         .getFirst();
                 check(response.errorCode(), response.errorMessage());
                 return response.errorMessage();
-            }));
+            });
         }
     }
 
@@ -224,10 +265,15 @@ final class MirrorVerbs {
     }
 
     private static int status(TypedCommand call) {
-        return show(call, true);
+        if (!show(call, true)) {
+            throw new CommandException("the mirror has a problem; see above");
+        }
+        return 0;
     }
 
-    private static int show(TypedCommand call, boolean namesSource) {
+    /** Prints the status. Returns false if a topic is not being copied, or if a note is a problem. */
+    private static boolean show(TypedCommand call, boolean namesSource) {
+        boolean isHealthy = true;
         String source = null;
         List<String> notes = new ArrayList<>();
         Table table = new Table("TOPIC", "STATE", "PARTITIONS", "LAG", "PROBLEM");
@@ -235,6 +281,8 @@ final class MirrorVerbs {
             if (row.name().startsWith(MirrorProtocol.TOPIC)) {
                 String[] fields = row.value().split(MirrorProtocol.SEPARATOR, -1);
                 long lag = Long.parseLong(fields[2]);
+                // The lag is unknown if the mirror is stopped, or if a leader on either side does not respond.
+                isHealthy &= fields[3].isEmpty() && (lag >= 0 || fields[0].equals(SWITCHED));
                 table.row(
                         row.name().substring(MirrorProtocol.TOPIC.length()),
                         fields[0],
@@ -245,13 +293,16 @@ final class MirrorVerbs {
                 notes.add(row.value());
             } else if (row.name().equals(MirrorProtocol.SOURCE)) {
                 source = row.value();
+            } else if (row.name().equals(MirrorProtocol.PROBLEM_COUNT)) {
+                isHealthy &= row.value().equals("0");
             }
         }
         if (call.has("--json")) {
             call.out()
                     .println("{\"source\":" + Json.text(source) + ",\"topics\":"
-                            + table.json().strip() + ",\"notes\":" + Json.text(notes) + "}");
-            return 0;
+                            + table.json().strip() + ",\"notes\":" + Json.text(notes) + ",\"healthy\":" + isHealthy
+                            + "}");
+            return isHealthy;
         }
         if (namesSource) {
             call.out()
@@ -266,7 +317,7 @@ final class MirrorVerbs {
             call.out().println("No topic is copied yet.");
         }
         notes.forEach(call.out()::println);
-        return 0;
+        return isHealthy;
     }
 
     private static List<DescribeConfigsResourceResult> rows(TypedCommand call) {

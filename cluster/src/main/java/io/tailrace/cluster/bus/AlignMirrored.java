@@ -2,6 +2,7 @@
 package io.tailrace.cluster.bus;
 
 import io.tailrace.log.epoch.EpochEnd;
+import io.tailrace.protocol.record.RecordBatchView;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +21,39 @@ public record AlignMirrored(List<Part> parts) implements LogRequest<AlignMirrore
     /** One result per part, in order. */
     public record Reply(List<Result> results) {}
 
-    /** @param lastEpoch of the last batch, which is the source's; -1 for an empty log */
-    public record Result(Errors error, long startOffset, long endOffset, int lastEpoch) {
+    /**
+     * The position of one log.
+     *
+     * @param lastEpoch of the last batch, which is the source's; -1 for an empty log
+     * @param lastBatch null if the log is empty, or if the request had a {@code sourceStart}
+     */
+    public record Result(
+            Errors error, long startOffset, long endOffset, int lastEpoch, @Nullable BatchIdentity lastBatch) {
         public static Result refused(Errors error) {
-            return new Result(error, -1, -1, -1);
+            return new Result(error, -1, -1, -1, null);
+        }
+    }
+
+    /**
+     * The header fields by which a batch is recognized in another log. Either side may have compacted it, so its CRC is of no use.
+     *
+     * @param maxTimestamp -1 if compaction has rewritten the batch
+     */
+    public record BatchIdentity(long baseOffset, long nextOffset, long producerId, long maxTimestamp) {
+        public static BatchIdentity of(RecordBatchView batch) {
+            boolean isRewritten = batch.hasDeleteHorizon() || batch.recordCount() <= batch.lastOffsetDelta();
+            return new BatchIdentity(
+                    batch.baseOffset(),
+                    batch.nextOffset(),
+                    batch.producerId(),
+                    isRewritten ? -1 : batch.maxTimestamp());
+        }
+
+        public boolean matches(BatchIdentity other) {
+            return baseOffset == other.baseOffset
+                    && nextOffset == other.nextOffset
+                    && producerId == other.producerId
+                    && (maxTimestamp == other.maxTimestamp || maxTimestamp < 0 || other.maxTimestamp < 0);
         }
     }
 }

@@ -26,6 +26,8 @@ final class MirrorChanges {
                 switch (change) {
                     case MirrorChange.Define it -> define(it.settings(), draft);
                     case MirrorChange.Create it -> create(it, creation, ids, draft);
+                    case MirrorChange.Mark it ->
+                        draft.emit(new MetadataRecord.ConfigChanged(MirrorState.MARKS, it.set(), it.removed()));
                     case MirrorChange.Switch it -> end(it.topics(), draft);
                 });
     }

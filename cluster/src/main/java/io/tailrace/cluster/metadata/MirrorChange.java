@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
-/** What a mirror changes in the metadata. Each becomes records that all releases can read. */
+/** A change of the metadata by a mirror. Each becomes records that all releases can read. */
 public sealed interface MirrorChange {
     /** Replaces the settings of the mirror; none stop it. Answered by {@link ControllerReply.Done}. */
     record Define(Map<String, String> settings) implements MirrorChange {
@@ -22,6 +22,9 @@ public sealed interface MirrorChange {
      * @param source as in {@link MirrorState}
      */
     record Create(ControllerRequest.NewTopic topic, String source) implements MirrorChange {}
+
+    /** Changes entries of {@link MirrorState#MARKS}. Answered by {@link ControllerReply.Done}. */
+    record Mark(Map<String, String> set, List<String> removed) implements MirrorChange {}
 
     /** Ends following: each topic begins leader epochs of its own and accepts writes. Answered by {@link ControllerReply.Done}. */
     record Switch(List<SwitchedTopic> topics) implements MirrorChange {}

@@ -25,11 +25,17 @@ public record MirrorState(String source, long switchedAt) {
     /** Holds the settings of the cluster's mirror. No request of Kafka's protocol can name it, because a node's name is a number. */
     public static final ConfigTarget SETTINGS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror");
 
+    /** Holds the mirror's findings that must survive a restart. Releases that do not know it keep it unread. */
+    public static final ConfigTarget MARKS = new ConfigTarget(ConfigTarget.Kind.BROKER, "mirror-marks");
+
     /** Nodes that can mirror report level 1 or more of this feature. It is never finalized. */
     public static final String FEATURE = "mirror.version";
 
     /** The level of {@link #FEATURE} from which on a node can read an encrypted login among the settings. */
     public static final short SEALED_LOGINS = 2;
+
+    /** A controller that knows this feature can read {@link MirrorChange.Mark}. It is never finalized. */
+    public static final String MARKS_FEATURE = "mirror.marks.version";
 
     /** How the source begins while a topic is restored from a backup. Such a topic is no business of the mirror. */
     public static final String BACKUP = "backup:";

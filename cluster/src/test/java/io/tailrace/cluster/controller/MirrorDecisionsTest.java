@@ -102,6 +102,16 @@ class MirrorDecisionsTest {
     }
 
     @Test
+    void marksOutliveTheMirrorAndUsersCannotChangeThem() {
+        mirror();
+        ask(new ChangeMirror(new MirrorChange.Mark(Map.of("a", "1", "b", "2"), List.of())));
+        ask(new ChangeMirror(new MirrorChange.Mark(Map.of("c", "3"), List.of("a"))));
+        ask(new ChangeMirror(new MirrorChange.Define(Map.of())));
+        harness.ask(new AlterConfigs(List.of(new ConfigAlteration(MirrorState.MARKS, List.of())), true, false));
+        assertThat(harness.published().configs(MirrorState.MARKS)).isEqualTo(Map.of("b", "2", "c", "3"));
+    }
+
+    @Test
     void aStoppedMirrorCreatesNoTopic() {
         assertThat(ask(new ChangeMirror(new MirrorChange.Create(ControllerHarness.topic("t", 1, 1), "old/id"))))
                 .isEqualTo(Errors.INVALID_REQUEST);

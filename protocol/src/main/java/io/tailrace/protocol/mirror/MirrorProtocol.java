@@ -17,6 +17,12 @@ public final class MirrorProtocol {
     public static final String SWITCH = "switch";
     public static final String STOP = "stop";
 
+    /** Lets the copies of the named topics drop the records that the source has lost. */
+    public static final String TRUNCATE = "truncate";
+
+    /** Reports that the source has got the newer records of switched topics. Each topic's value is the sum of its end offsets there. */
+    public static final String BACK = "back";
+
     /** The resource to describe. */
     public static final String STATUS = "status";
 
@@ -37,7 +43,7 @@ public final class MirrorProtocol {
     /** Prefix of the arguments of {@link #START} that are properties of Kafka's clients. */
     public static final String CLIENT = "client.";
 
-    /** Prefix of a topic's name, in arguments of {@link #SWITCH} and in rows. A row's value has state, partitions, lag (-1: unknown) and problem. */
+    /** Prefix of a topic's name, in arguments and in rows. A row's value has state, partitions, lag (-1: unknown) and problem. */
     public static final String TOPIC = "topic.";
 
     /** Separates the fields of a topic's row. */
@@ -54,6 +60,9 @@ public final class MirrorProtocol {
 
     /** Row of {@link #STATUS}, any number of times: a sentence about something that is not copied. */
     public static final String NOTE = "note";
+
+    /** Row of {@link #STATUS}: the number of notes that are problems. These notes come first. */
+    public static final String PROBLEM_COUNT = "problems";
 
     /**
      * A switch raises leader epochs by more than this above the source's. A client may have seen elections there that the mirror has missed, and it ignores

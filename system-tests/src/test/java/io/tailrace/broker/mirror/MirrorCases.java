@@ -31,6 +31,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
@@ -61,7 +62,7 @@ abstract class MirrorCases {
     private int securePort;
     private int plainLoginPort;
     private AutoCloseable sourceBroker;
-    private BrokerFixture node;
+    BrokerFixture node;
     MirrorClients source;
     MirrorClients target;
 
@@ -339,7 +340,7 @@ abstract class MirrorCases {
                         target.admin.describeCluster().controller().get().idString()),
                 new ConfigResource(ConfigResource.Type.TOPIC, "secure"));
         assertThat(target.admin.describeConfigs(all).all().get().toString()).doesNotContain(PASSWORD, "mirror.state");
-        assertThat(target.mirror("status", "--json"))
+        assertThat(String.join("", target.typed("status", "--json").lines()))
                 .contains("\"source\":\"" + secure, "\"state\":\"following\"")
                 .doesNotContain(PASSWORD);
     }
@@ -390,12 +391,25 @@ abstract class MirrorCases {
             });
         }
         mirror("buried");
-        eventually(() -> assertThat(target.mirror("status")).contains("may lack tombstones"));
+        target.awaitProblem("may lack tombstones");
+        assertThat(target.rejected("switch", "--quiet-ms", "1")).contains("buried: The copy lagged");
+
+        // A longer setting does not bring the tombstone back, so the mark outlives it and a restart.
+        source.set("buried", "delete.retention.ms", "86400000");
+        eventually(() -> {
+            mirror("buried");
+            assertThat(target.setting("buried", "delete.retention.ms")).isEqualTo("86400000");
+        });
+        node.restart();
+        target.awaitProblem("may lack tombstones");
+        assertThat(target.rejected("truncate", "buried")).contains("No partition of buried waits for truncation");
         assertThat(target.rejected("switch", "--quiet-ms", "1")).contains("buried: The copy lagged");
         assertThat(target.end(partition)).isEqualTo(2);
+        Uuid haltedId = target.topicId("buried");
         target.admin.deleteTopics(List.of("buried")).all().get();
         mirror("buried");
         switchOver("buried");
+        assertThat(target.topicId("buried")).isNotEqualTo(haltedId);
         assertThat(target.read(partition)).isNotEmpty().doesNotContain("1=v1");
     }
 
@@ -440,7 +454,8 @@ abstract class MirrorCases {
         target.awaitCopy("resumed");
         assertThat(target.mirror("stop")).contains("read-only: 1 topic");
         source.write(partition, "c", 10);
-        assertThat(target.mirror("status")).containsPattern("resumed +stopped");
+        assertThat(target.status()).containsPattern("resumed +stopped");
+        assertThat(target.rejected("status")).contains("the mirror has a problem");
         assertThat(target.rejected("switch")).contains("The mirror is stopped");
         mirror("resumed");
         assertSameBatches(partition);
@@ -453,14 +468,18 @@ abstract class MirrorCases {
     void keepsTheCopyOfATopicThatTheSourceReplaces() throws Exception {
         TopicPartition partition = source.topic("replaced", 1);
         source.write(partition, "old", 10);
+        source.commit("replaced", partition, 4);
         mirror("replaced");
         target.awaitCopy("replaced");
+        eventually(() -> assertThat(target.committed("replaced")).containsKey(partition));
         source.admin.deleteTopics(List.of("replaced")).all().get();
         eventually(() -> source.topic("replaced", 1));
         source.write(partition, "new", 2);
-        eventually(() -> assertThat(target.mirror("status")).contains("another topic replaced now"));
+        target.awaitProblem("another topic replaced now");
         assertThat(target.rejected("switch")).contains("another topic replaced now");
+        mirror("replaced");
         assertThat(target.read(partition)).hasSize(10);
+        assertThat(target.committed("replaced")).containsKey(partition);
         target.admin.deleteTopics(List.of("replaced")).all().get();
         mirror("replaced");
         target.awaitCopy("replaced");

@@ -21,6 +21,9 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -28,6 +31,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -67,7 +71,21 @@ final class MirrorClients implements AutoCloseable {
         return line.complaints();
     }
 
-    private TypedLine typed(String... words) {
+    /** Returns the output of {@code tailrace mirror status}, whatever its exit code. */
+    String status() {
+        return String.join("\n", typed("status").lines());
+    }
+
+    /** Waits until the status fails and contains the text. */
+    void awaitProblem(String text) {
+        eventually(() -> {
+            TypedLine line = typed("status");
+            assertThat(String.join("\n", line.lines())).contains(text);
+            assertThat(line.code()).isEqualTo(1);
+        });
+    }
+
+    TypedLine typed(String... words) {
         return TypedLine.run(
                 address,
                 new byte[0],
@@ -76,7 +94,7 @@ final class MirrorClients implements AutoCloseable {
 
     /** Waits until the status shows no lag. */
     void awaitCopy(String topic) {
-        eventually(() -> assertThat(mirror("status")).containsPattern("(?m)^" + topic + " +following +\\d+ +0 +-$"));
+        eventually(() -> assertThat(status()).containsPattern("(?m)^" + topic + " +following +\\d+ +0 +-$"));
     }
 
     TopicPartition topic(String name, int partitions, String... settings) throws Exception {
@@ -160,6 +178,32 @@ final class MirrorClients implements AutoCloseable {
         return admin.listConsumerGroupOffsets(group)
                 .partitionsToOffsetAndMetadata()
                 .get();
+    }
+
+    /** Returns the start offsets of a share group. */
+    Map<TopicPartition, Long> shareOffsets(String group) throws Exception {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        admin.listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
+                .partitionsToOffsetInfo(group)
+                .get()
+                .forEach((partition, found) -> offsets.put(partition, found == null ? -1 : found.startOffset()));
+        offsets.values().removeIf(offset -> offset < 0);
+        return offsets;
+    }
+
+    void set(String topic, String name, String value) throws Exception {
+        AlterConfigOp change = new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change)))
+                .all()
+                .get();
+    }
+
+    Uuid topicId(String topic) throws Exception {
+        return admin.describeTopics(List.of(topic))
+                .topicNameValues()
+                .get(topic)
+                .get()
+                .topicId();
     }
 
     String setting(String topic, String name) throws Exception {

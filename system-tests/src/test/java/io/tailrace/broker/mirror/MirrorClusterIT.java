@@ -96,6 +96,15 @@ final class MirrorClusterIT {
             startSource("behind");
             nodes.start(killed);
             write(source, "last");
+            target.awaitProblem("The source has lost records");
+            nodes.eventually(() -> {
+                // The leaders find the loss one after another.
+                target.typed("truncate", "orders");
+                assertThat(target.status()).containsPattern("orders +following +3 +0 +-");
+                for (TopicPartition partition : partitions) {
+                    assertThat(target.end(partition)).isEqualTo(source.end(partition));
+                }
+            });
             awaitEqualReplicas(nodes, source, "behind");
 
             nodes.eventually(() -> target.mirror("switch", "--quiet-ms", "1"));

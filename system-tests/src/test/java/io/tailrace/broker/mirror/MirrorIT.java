@@ -50,8 +50,8 @@ final class MirrorIT extends SwitchCases {
                 MirrorClients target = new MirrorClients(node.address())) {
             source.write(source.topic("large", 1), "v", 5);
             target.mirror(source.address);
-            MirrorClients.eventually(() -> assertThat(target.mirror("status"))
-                    .containsPattern("large +following +1 +5 .*log.dir.min.free.bytes"));
+            MirrorClients.eventually(() ->
+                    assertThat(target.status()).containsPattern("large +following +1 +5 .*log.dir.min.free.bytes"));
         }
     }
 

@@ -129,6 +129,9 @@ final class MirrorOfKafkaClusterIT {
             assertThat(atSource(FRAGILE).leader()).extracting(Node::id).isEqualTo(1);
         });
         source.write(FRAGILE, "instead", 15);
+        target.awaitProblem("The source has lost records");
+        assertThat(target.read(FRAGILE)).hasSize(20).contains("10=lost0");
+        eventually(() -> target.mirror("truncate", "fragile"));
         awaitEqualReplicas(List.of(FRAGILE));
         assertThat(target.read(FRAGILE)).hasSize(25).contains("10=instead0");
     }

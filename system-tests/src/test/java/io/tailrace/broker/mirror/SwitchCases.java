@@ -127,7 +127,10 @@ abstract class SwitchCases extends MirrorCases {
         assertThat(target.mirror("back", source.address, "back")).containsPattern("back +0 +10 +1 +0 +equal");
         assertThat(source.read(partition)).hasSize(16).isEqualTo(target.read(partition));
         assertThat(source.read(empty)).containsExactly("0=new0", "1=new1");
-        assertThat(source.committed("back").get(partition).offset()).isEqualTo(12);
+        assertThat(source.committed("back")).containsEntry(partition, new OffsetAndMetadata(12, "at 12"));
+        assertThat(mirror("back")).doesNotContainPattern("not here, in switched topics.*back");
+        source.write(partition, "forgotten", 1);
+        eventually(() -> assertThat(mirror("back")).containsPattern("not here, in switched topics.*back"));
     }
 
     @Test
@@ -185,7 +188,7 @@ abstract class SwitchCases extends MirrorCases {
         assertThat(last.producerId()).isGreaterThan(first.producerId() + 1_000_000_000);
 
         source.write(partition, "forgotten", 1);
-        eventually(() -> assertThat(mirror("early")).contains("not here, in switched topics: early"));
+        eventually(() -> assertThat(mirror("early")).containsPattern("not here, in switched topics: .*early"));
         assertThat(target.end(partition)).isEqualTo(2_001);
     }
 
@@ -215,6 +218,49 @@ abstract class SwitchCases extends MirrorCases {
             assertThat(consumer.poll(MirrorClients.PATIENCE).iterator().next().value())
                     .isEqualTo("v42");
         }
+    }
+
+    @Test
+    void copiedOffsetsFollowTheSourceBackwardsAndIntoDeletion() throws Exception {
+        TopicPartition partition = source.topic("rewound", 1);
+        source.write(partition, "v", 100);
+        List<String> groups = List.of("reset", "recreated", "removed", "removed-meanwhile", "has-moved");
+        for (String group : groups) {
+            source.commit(group, partition, 80);
+        }
+        eventually(() -> source.admin
+                .alterShareGroupOffsets("removed-share", Map.of(partition, 80L))
+                .all()
+                .get());
+        eventually(() -> {
+            mirror("rewound");
+            for (String group : groups) {
+                assertThat(target.committed(group)).isEqualTo(source.committed(group));
+            }
+            assertThat(target.shareOffsets("removed-share")).containsEntry(partition, 80L);
+        });
+        source.admin.deleteConsumerGroups(List.of("recreated", "removed")).all().get();
+        source.admin.deleteShareGroups(List.of("removed-share")).all().get();
+        eventually(() -> {
+            mirror("rewound");
+            assertThat(target.committed("recreated")).isEmpty();
+        });
+        source.commit("recreated", partition, 5);
+
+        target.mirror("stop");
+        node.restart();
+        source.commit("reset", partition, 10);
+        source.admin.deleteConsumerGroups(List.of("removed-meanwhile")).all().get();
+        target.commit("has-moved", partition, 90);
+        eventually(() -> mirror("rewound"));
+
+        assertThat(switchOver("rewound")).contains("keep these offsets: has-moved.");
+        assertThat(target.committed("reset").get(partition).offset()).isEqualTo(10);
+        assertThat(target.committed("recreated").get(partition).offset()).isEqualTo(5);
+        assertThat(target.committed("removed")).isEmpty();
+        assertThat(target.committed("removed-meanwhile")).isEmpty();
+        assertThat(target.shareOffsets("removed-share")).isEmpty();
+        assertThat(target.committed("has-moved").get(partition).offset()).isEqualTo(90);
     }
 
     @Test

@@ -45,6 +45,7 @@ final class RequestVersions {
         {69, 1, 0}, // ConsumerGroupDescribe
         {77, 1, 0}, // ShareGroupDescribe
         {90, 1, 0}, // DescribeShareGroupOffsets
+        {91, 0, 0}, // AlterShareGroupOffsets
     };
 
     private RequestVersions() {}

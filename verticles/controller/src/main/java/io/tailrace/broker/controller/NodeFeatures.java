@@ -41,6 +41,7 @@ public final class NodeFeatures {
     public static Map<String, FeatureLevels> levels(boolean stores) {
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
         all.put(MirrorState.FEATURE, new FeatureLevels((short) 0, MirrorState.SEALED_LOGINS, (short) 0));
+        all.put(MirrorState.MARKS_FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         all.put(LateSyncs.FEATURE, new FeatureLevels((short) 0, (short) 1, (short) 0));
         if (!stores) {
             all.put(ScalingNodes.STORAGE, new FeatureLevels((short) 0, (short) 0, (short) 0));

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
@@ -41,7 +42,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class AccessCopy {
     /** @param entity names by type; empty for the default */
-    private record Quota(Map<String, Optional<String>> entity, String key) {}
+    private record Quota(Map<String, Optional<String>> entity, String key) {
+        String owner() {
+            return entity.entrySet().stream()
+                    .map(it -> it.getKey() + "=" + it.getValue().orElse("<default>"))
+                    .collect(Collectors.joining(" "));
+        }
+    }
 
     private final SourceCluster source;
     private final OwnCluster own;
@@ -57,8 +64,12 @@ final class AccessCopy {
     Future<?> run(MirrorNotes notes) {
         Future<?> skipped = Future.succeededFuture();
         return Future.all(
-                source.settings().copies("rules") ? notes.orNote("Rules are not copied", copyRules(notes)) : skipped,
-                source.settings().copies("quotas") ? notes.orNote("Quotas are not copied", copyQuotas(notes)) : skipped,
+                source.settings().copies("rules")
+                        ? notes.orProblem("Rules are not copied (--skip rules leaves them out)", copyRules(notes))
+                        : skipped,
+                source.settings().copies("quotas")
+                        ? notes.orProblem("Quotas are not copied (--skip quotas leaves them out)", copyQuotas(notes))
+                        : skipped,
                 notes.orNote("Users cannot be compared", compareUsers(notes)));
     }
 
@@ -91,7 +102,7 @@ final class AccessCopy {
                                 3)
                         .onSuccess(response -> response.results().stream()
                                 .filter(it -> it.errorCode() != 0)
-                                .forEach(it -> notes.add(
+                                .forEach(it -> notes.addProblem(
                                         "Rules are not copied (" + it.errorMessage() + "), for",
                                         rule.entry().principal()))))
                 .compose(created -> MirrorSteps.each(removed, rule -> own.<DeleteAclsResponseData>askAny(
@@ -123,6 +134,9 @@ final class AccessCopy {
 
     private Future<?> copyQuotas(MirrorNotes notes) {
         return quotas(source).compose(theirs -> quotas(own).compose(ours -> {
+            ours.keySet().stream()
+                    .filter(it -> !theirs.containsKey(it) && !quotasBefore.contains(it))
+                    .forEach(it -> notes.add("This cluster has quotas that the source does not have, for", it.owner()));
             List<Quota> changed = Stream.concat(theirs.keySet().stream(), quotasBefore.stream())
                     .distinct()
                     .filter(it -> !Objects.equals(theirs.get(it), ours.get(it)))
@@ -144,7 +158,8 @@ final class AccessCopy {
                         new AlterClientQuotasRequestData().setEntries(List.of(entry)), 1)
                 .onSuccess(response -> response.entries().stream()
                         .filter(it -> it.errorCode() != 0)
-                        .forEach(it -> notes.add("Quotas are not copied (" + it.errorMessage() + ")", quota.key())));
+                        .forEach(it ->
+                                notes.addProblem("Quotas are not copied (" + it.errorMessage() + ")", quota.key())));
     }
 
     private static Future<Map<Quota, Double>> quotas(MirrorSide side) {

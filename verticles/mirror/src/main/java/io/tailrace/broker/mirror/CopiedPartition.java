@@ -4,6 +4,7 @@ package io.tailrace.broker.mirror;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.ShardSplit;
 import io.tailrace.cluster.bus.AlignMirrored;
+import io.tailrace.cluster.bus.AlignMirrored.BatchIdentity;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.epoch.EpochEnd;
@@ -16,10 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** How far one partition is copied, in one leader epoch of this node. It is either fetched, or waits for {@link RecordCopier} to locate it. */
 final class CopiedPartition {
-    static final String MISSED_TOMBSTONES =
-            "The copy lagged for longer than delete.retention.ms, and may lack tombstones."
-                    + " Delete it, and the mirror copies it again. If that takes too long, raise the setting at the source first.";
-
     final TopicImage topic;
     final PartitionKey key;
 
@@ -58,11 +55,24 @@ final class CopiedPartition {
     /** When the log was last empty or had all of the source's records; earlier if that is not known. Tombstones that it needs are younger. */
     long completeAtMs;
 
-    /** Ends the copying. The next leader finds the same gap, and ends it too. */
-    boolean missesTombstones;
+    /** The log's last batch, until the source has returned the same one. No records are appended before that. */
+    @Nullable
+    BatchIdentity unverifiedBatch;
 
-    /** Empty while copying works. */
-    String problem = "";
+    /** Whether the fetch in flight asks for {@link #unverifiedBatch}. */
+    boolean isVerifying;
+
+    /** The reason of the last failure; empty while copying works. */
+    private String failure = "";
+
+    /** The mark in the metadata. */
+    private @Nullable Halt storedHalt;
+
+    /** A halt that this node has found, until the metadata has it. */
+    private @Nullable Halt foundHalt;
+
+    /** Whether the logs agree again, so that the mark {@link Halt#TRUNCATING} can be removed. */
+    private boolean isTruncated;
 
     private long failingSinceMs;
 
@@ -73,8 +83,21 @@ final class CopiedPartition {
         this.leaderEpoch = leaderEpoch;
     }
 
+    /** Returns the state for a new leader epoch of this node. */
+    CopiedPartition inEpoch(int epoch) {
+        CopiedPartition next = new CopiedPartition(topic, key.partition(), epoch, completeAtMs);
+        next.foundHalt = foundHalt;
+        return next;
+    }
+
     long fetchOffset() {
         return Math.max(endOffset, skipTo);
+    }
+
+    /** Returns the offset for the next fetch. A source that seems to end before the log is asked for the log's end, so that it reports a loss. */
+    long beginFetch() {
+        isVerifying = unverifiedBatch != null && (sourceEnd < 0 || sourceEnd >= endOffset);
+        return isVerifying ? endOffset - 1 : fetchOffset();
     }
 
     /** Also if the log is about to be emptied. */
@@ -87,13 +110,66 @@ final class CopiedPartition {
     }
 
     void fail(String reason) {
-        failingSinceMs = problem.isEmpty() ? System.currentTimeMillis() : failingSinceMs;
-        problem = missesTombstones ? MISSED_TOMBSTONES : reason;
+        failingSinceMs = failure.isEmpty() ? System.currentTimeMillis() : failingSinceMs;
+        failure = reason;
         isLocated = false;
     }
 
+    /** Records a round without a failure, whose fetch was sent at the given time. */
+    void succeeded(long sentAtMs) {
+        failure = "";
+        completeAtMs = lag() == 0 ? sentAtMs : completeAtMs;
+        isTruncated = storedHalt == Halt.TRUNCATING;
+    }
+
     boolean hasFailedFor(long ms) {
-        return missesTombstones || (!problem.isEmpty() && System.currentTimeMillis() - failingSinceMs >= ms);
+        return isHalted() || (!failure.isEmpty() && System.currentTimeMillis() - failingSinceMs >= ms);
+    }
+
+    /** Returns an empty string while copying works. */
+    String problem() {
+        Halt halt = halt();
+        return halt == null ? failure : halt.message();
+    }
+
+    void halt(Halt reason) {
+        foundHalt = reason;
+        isLocated = false;
+    }
+
+    private @Nullable Halt halt() {
+        return foundHalt != null || storedHalt == Halt.TRUNCATING ? foundHalt : storedHalt;
+    }
+
+    boolean isHalted() {
+        return halt() != null;
+    }
+
+    /** Takes the partition's mark from a new image. */
+    void onMark(@Nullable Halt stored) {
+        storedHalt = stored;
+        foundHalt = foundHalt == stored ? null : foundHalt;
+        isTruncated &= stored == Halt.TRUNCATING;
+        isLocated &= !isHalted();
+    }
+
+    /** Returns the value that the partition's mark must get; null if the metadata is up to date. */
+    @Nullable
+    String markToStore() {
+        if (foundHalt != null) {
+            return foundHalt.name();
+        }
+        return isTruncated ? MirrorMarks.NONE : null;
+    }
+
+    /** Handles a source whose log leaves this one at {@code point}. The copy may be the last one, so only the operator can give it up. */
+    void sourceDiverges(EpochEnd point) {
+        if (endOffset <= startOffset || (storedHalt == Halt.TRUNCATING && !isTruncated)) {
+            diverging = point;
+            fail(Halt.TRUNCATING.message());
+        } else {
+            halt(Halt.SOURCE_LOST_RECORDS);
+        }
     }
 
     /** The source has named the partition's leader. The log's position is read next. */
@@ -108,16 +184,17 @@ final class CopiedPartition {
     void sourceHas(long start, long end) {
         isOutOfRange = false;
         comparesEpoch = false;
-        if (endOffset < start) {
+        if (endOffset <= start) {
+            unverifiedBatch = null;
             skipTo = start;
         } else if (endOffset > end) {
-            diverging = new EpochEnd(-1, end);
+            sourceDiverges(new EpochEnd(-1, end > startOffset ? end : start));
         }
     }
 
     boolean mayBeFetched() {
         return endOffset >= 0
-                && !missesTombstones
+                && !isHalted()
                 && !isOutOfRange
                 && diverging == null
                 && leaderEpoch > sourceLeader.epoch();
@@ -129,6 +206,7 @@ final class CopiedPartition {
             startOffset = log.startOffset();
             endOffset = log.endOffset();
             lastEpoch = log.lastEpoch();
+            unverifiedBatch = log.lastBatch();
         } else {
             failHere(log.error());
         }

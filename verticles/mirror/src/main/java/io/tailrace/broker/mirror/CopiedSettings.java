@@ -4,6 +4,7 @@ package io.tailrace.broker.mirror;
 import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,13 +37,18 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
             TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
             TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG);
 
+    /** The only limit on timestamps before Kafka 3.6. */
+    private static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
+
+    private static final String NO_LIMIT = Long.toString(Long.MAX_VALUE);
+
     /** These name brokers or storage of the source. */
     private static final Pattern OF_THE_SOURCE =
             Pattern.compile("remote[.].*|local[.].*|.*[.]throttled[.]replicas|replication[.]factor");
 
     static CopiedSettings of(List<DescribeConfigsResourceResult> original, Map<String, String> defaults) {
         CopiedSettings settings = new CopiedSettings(new TreeMap<>(), new ArrayList<>());
-        for (DescribeConfigsResourceResult it : original) {
+        for (DescribeConfigsResourceResult it : withCurrentNames(original)) {
             boolean isSet = it.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id();
             boolean counts = it.value() != null
                     && (isSet || (INHERITED.contains(it.name()) && !it.value().equals(defaults.get(it.name()))));
@@ -56,6 +62,27 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
             }
         }
         return settings;
+    }
+
+    /** Replaces {@link #TIMESTAMP_DIFFERENCE} with its successors. Kafka 3.6 to 3.9 have all three, and apply the old key where a new one sets no limit. */
+    private static Collection<DescribeConfigsResourceResult> withCurrentNames(
+            List<DescribeConfigsResourceResult> original) {
+        Map<String, DescribeConfigsResourceResult> byName = new TreeMap<>();
+        original.forEach(it -> byName.put(it.name(), it));
+        DescribeConfigsResourceResult old = byName.remove(TIMESTAMP_DIFFERENCE);
+        if (old != null && old.value() != null) {
+            for (String name : List.of(
+                    TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
+                    TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG)) {
+                byName.merge(
+                        name,
+                        old.duplicate().setName(name),
+                        (current, translated) -> NO_LIMIT.equals(current.value()) && !NO_LIMIT.equals(old.value())
+                                ? translated
+                                : current);
+            }
+        }
+        return byName.values();
     }
 
     private static boolean isAccepted(String name, String value) {

@@ -2,8 +2,10 @@
 package io.tailrace.broker.mirror;
 
 import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -11,52 +13,92 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Commits the offsets of the source's groups here, at most up to what is copied.
- *
- * <p>A group may move before its topics do, and must keep its own offsets then. So the source's offset counts only while the group has members there, or when it
- * has changed there. After a restart that change is unknown, and offsets only move forward. A group with members here is never touched.
- */
+/** Commits and deletes the offsets of the source's groups here, as {@link GroupPlan} decides. The coordinator rejects both for a group with members here. */
 final class GroupCopy {
     private static final int OFFSET_COMMIT_VERSION = 8;
+    private static final Set<Errors> HAS_MEMBERS =
+            Set.of(Errors.UNKNOWN_MEMBER_ID, Errors.NON_EMPTY_GROUP, Errors.GROUP_SUBSCRIBED_TO_TOPIC);
+
+    /** The plan for one group in one topic. */
+    private record TopicPlan(String topic, String markKey, GroupPlan plan) {}
+
+    private record Work(SourceGroup group, List<TopicPlan> plans) {}
 
     private final OwnCluster own;
 
-    /** The offsets that were copied last, by group. */
-    private final Map<String, Map<TopicPartition, Long>> copied = new HashMap<>();
+    /** The offsets that were copied last, by the key of their mark. */
+    private final Map<String, Map<Integer, Long>> copied = new HashMap<>();
+
+    /** The keys of marks whose last change was rejected. The offsets here may be a client's, so the mark must not claim them in advance. */
+    private final Set<String> rejected = new HashSet<>();
 
     GroupCopy(OwnCluster own) {
         this.own = own;
     }
 
-    /** Forgets the groups that the source does not have any more. */
-    void retain(List<SourceGroup> groups) {
-        copied.keySet().retainAll(groups.stream().map(SourceGroup::id).collect(Collectors.toSet()));
+    /**
+     * @param topics the copies whose offsets the groups contain
+     * @param ends of the copies; offsets in other partitions are left alone
+     */
+    Future<?> run(
+            List<SourceGroup> groups, List<TopicImage> topics, Map<TopicPartition, Long> ends, MirrorNotes notes) {
+        MirrorMarks marks = own.marks();
+        copied.keySet().removeIf(key -> marks.get(key).equals(MirrorMarks.NONE));
+        rejected.removeIf(key -> !isFollowing(MirrorMarks.topicId(key)));
+        Map<String, Map<Integer, Long>> usableEnds = new HashMap<>();
+        Map<String, TopicImage> byName = new HashMap<>();
+        for (TopicImage topic : topics) {
+            byName.put(topic.name(), topic);
+            // The source's offsets in a halted partition may refer to other records.
+            Map<Integer, Long> byIndex = new HashMap<>();
+            topic.partitions().stream()
+                    .filter(it -> marks.halt(topic.id(), it.index()) == null)
+                    .forEach(it -> byIndex.put(it.index(), ends.get(new TopicPartition(topic.name(), it.index()))));
+            byIndex.values().removeIf(Objects::isNull);
+            usableEnds.put(topic.name(), byIndex);
+        }
+        Set<SourceGroup.Key> marked = marks.groups(topics);
+        List<SourceGroup> relevant = groups.stream()
+                .filter(it -> it.hasOffsets() || marked.contains(it.key()))
+                .toList();
+        Map<String, String> settled = new HashMap<>();
+        return MirrorSteps.each(relevant, group -> fetch(group)
+                        .map(here -> new Work(group, plan(group, here, byName, usableEnds, notes))))
+                .compose(all -> own.mark(announcements(all))
+                        .compose(stored -> MirrorSteps.each(all, work -> apply(work, settled, notes))))
+                .transform(applied -> own.mark(settled)
+                        .compose(stored ->
+                                applied.succeeded() ? Future.succeededFuture() : Future.failedFuture(applied.cause())));
     }
 
-    /** @param ends of the copies; offsets in other partitions are left out */
-    Future<?> run(List<SourceGroup> groups, Map<TopicPartition, Long> ends, MirrorNotes notes) {
-        Set<String> names = ends.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
-        return MirrorSteps.each(groups.stream().filter(SourceGroup::hasOffsets).toList(), group -> fetch(group)
-                .compose(here -> {
-                    if (group.isShare() && here.errorCode() == Errors.UNSUPPORTED_VERSION.code()) {
-                        notes.add("Share groups are not copied, because this cluster has turned them off", group.id());
-                        return Future.succeededFuture();
-                    }
-                    return commit(group, SourceGroup.offsets(group.id(), here, names), ends, notes);
-                }));
+    /** Stores exact marks for all groups. This is due when copying pauses, because clients may commit here before it resumes. */
+    Future<Void> settle() {
+        MirrorMarks stored = own.marks();
+        Map<String, String> marks = new HashMap<>();
+        copied.forEach((key, offsets) -> {
+            if (stored.get(key).equals(GroupPlan.CHANGING)) {
+                marks.put(key, GroupPlan.fingerprint(offsets));
+            }
+        });
+        return own.mark(marks);
     }
 
     private Future<OffsetFetchResponseData> fetch(SourceGroup group) {
@@ -70,52 +112,114 @@ final class GroupCopy {
                         SourceGroup.OFFSET_FETCH_VERSION);
     }
 
-    private Future<Void> commit(
+    private List<TopicPlan> plan(
             SourceGroup group,
-            Map<TopicPartition, OffsetFetchResponsePartition> here,
-            Map<TopicPartition, Long> ends,
+            OffsetFetchResponseData response,
+            Map<String, TopicImage> topics,
+            Map<String, Map<Integer, Long>> ends,
             MirrorNotes notes) {
-        Map<TopicPartition, Long> before = copied.getOrDefault(group.id(), Map.of());
-        Map<TopicPartition, Long> now = new HashMap<>(before);
-        Map<String, OffsetCommitRequestTopic> topics = new HashMap<>();
-        group.offsets().forEach((partition, original) -> {
-            Long end = ends.get(partition);
-            if (end == null
-                    || own.image()
-                            .topic(partition.topic())
-                            .filter(MirrorState::follows)
-                            .isEmpty()) {
-                return;
-            }
-            long offset = Math.min(original.committedOffset(), end);
-            OffsetFetchResponsePartition ours = here.get(partition);
-            Long last = now.put(partition, offset);
-            boolean differs = ours == null
-                    || ours.committedOffset() != offset
-                    || !Objects.equals(ours.metadata(), original.metadata());
-            if (differs
-                    && (ours == null
-                            || group.hasMembers()
-                            || (last == null ? offset > ours.committedOffset() : offset != last))) {
-                topics.computeIfAbsent(partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
-                        .partitions()
+        if (group.isShare() && response.errorCode() == Errors.UNSUPPORTED_VERSION.code()) {
+            notes.addProblem("Share groups are not copied, because this cluster has turned them off", group.id());
+            return List.of();
+        }
+        var theirs = byTopic(group.offsets());
+        var ours = byTopic(SourceGroup.offsets(group.id(), response, ends.keySet()));
+        MirrorMarks marks = own.marks();
+        // A group that the source has deleted may have a mark in any topic.
+        Set<String> names = new HashSet<>(group.hasOffsets() ? theirs.keySet() : topics.keySet());
+        names.addAll(ours.keySet());
+        return names.stream()
+                .flatMap(name -> Stream.ofNullable(topics.get(name)))
+                .filter(it -> isFollowing(it.id()))
+                .map(topic -> {
+                    String key = MirrorMarks.groupKey(topic.id(), group.key());
+                    return new TopicPlan(
+                            topic.name(),
+                            key,
+                            GroupPlan.of(
+                                    theirs.getOrDefault(topic.name(), Map.of()),
+                                    group.hasMembers(),
+                                    ours.getOrDefault(topic.name(), Map.of()),
+                                    ends.getOrDefault(topic.name(), Map.of()),
+                                    copied.get(key),
+                                    marks.get(key)));
+                })
+                .toList();
+    }
+
+    /** A forced switch does not wait for a running round. */
+    private boolean isFollowing(Uuid topicId) {
+        return own.image().topic(topicId).filter(MirrorState::follows).isPresent();
+    }
+
+    private static Map<String, Map<Integer, GroupPlan.Position>> byTopic(
+            Map<TopicPartition, OffsetFetchResponsePartition> offsets) {
+        Map<String, Map<Integer, GroupPlan.Position>> byTopic = new HashMap<>();
+        offsets.forEach((partition, it) -> byTopic.computeIfAbsent(partition.topic(), first -> new HashMap<>())
+                .put(
+                        partition.partition(),
+                        new GroupPlan.Position(it.committedOffset(), Objects.requireNonNullElse(it.metadata(), ""))));
+        return byTopic;
+    }
+
+    /** Returns the marks to store before the offsets change, so that a crash leaves no offset of the mirror unmarked. */
+    private Map<String, String> announcements(List<Work> all) {
+        return all.stream()
+                .flatMap(work -> work.plans().stream())
+                .filter(it -> it.plan().hasChanges() && !rejected.contains(it.markKey()))
+                .collect(Collectors.toMap(TopicPlan::markKey, it -> GroupPlan.CHANGING, (first, again) -> first));
+    }
+
+    private Future<Boolean> apply(Work work, Map<String, String> marks, MirrorNotes notes) {
+        SourceGroup group = work.group();
+        List<TopicPlan> plans = work.plans().stream()
+                .filter(it -> own.image()
+                        .topic(it.topic())
+                        .filter(MirrorState::follows)
+                        .isPresent())
+                .toList();
+        return commit(group, plans)
+                .compose(errors -> isAccepted(group.id(), errors, notes)
+                        ? delete(group, plans).map(more -> isAccepted(group.id(), more, notes))
+                        : Future.succeededFuture(false))
+                .onSuccess(isApplied -> plans.forEach(it -> {
+                    if (isApplied || !it.plan().hasChanges()) {
+                        rejected.remove(it.markKey());
+                        copied.put(it.markKey(), it.plan().copied());
+                        marks.put(it.markKey(), it.plan().mark());
+                    } else if (rejected.add(it.markKey())) {
+                        marks.put(it.markKey(), GroupPlan.fingerprint(it.plan().before()));
+                        copied.put(it.markKey(), it.plan().before());
+                    }
+                    if (it.plan().keepsOwn()) {
+                        notes.add("Groups have committed in this cluster, and keep these offsets", group.id());
+                    }
+                }));
+    }
+
+    private Future<Stream<Short>> commit(SourceGroup group, List<TopicPlan> plans) {
+        OffsetCommitRequestData request = new OffsetCommitRequestData().setGroupId(group.id());
+        for (TopicPlan it : plans) {
+            OffsetCommitRequestTopic topic = new OffsetCommitRequestTopic().setName(it.topic());
+            it.plan().commits().forEach((partition, offset) -> {
+                OffsetFetchResponsePartition original =
+                        Objects.requireNonNull(group.offsets().get(new TopicPartition(it.topic(), partition)));
+                topic.partitions()
                         .add(new OffsetCommitRequestPartition()
-                                .setPartitionIndex(partition.partition())
+                                .setPartitionIndex(partition)
                                 .setCommittedOffset(offset)
                                 .setCommittedLeaderEpoch(
                                         offset == original.committedOffset() ? original.committedLeaderEpoch() : -1)
                                 .setCommittedMetadata(original.metadata()));
-            } else if (ours != null && ours.committedOffset() != offset) {
-                notes.add("Groups have committed in this cluster, and keep these offsets", group.id());
+            });
+            if (!topic.partitions().isEmpty()) {
+                request.topics().add(topic);
             }
-        });
-        if (topics.isEmpty()) {
-            copied.put(group.id(), now);
-            return Future.succeededFuture();
         }
-        OffsetCommitRequestData request =
-                new OffsetCommitRequestData().setGroupId(group.id()).setTopics(List.copyOf(topics.values()));
-        Future<Stream<Short>> errors = group.isShare()
+        if (request.topics().isEmpty()) {
+            return Future.succeededFuture(Stream.empty());
+        }
+        return group.isShare()
                 ? own.<AlterShareGroupOffsetsResponseData>askCoordinator(
                                 group.id(), ShareOffsets.alter(request), ShareOffsets.VERSION)
                         .map(ShareOffsets::errors)
@@ -123,27 +227,48 @@ final class GroupCopy {
                         .map(response -> response.topics().stream()
                                 .flatMap(topic -> topic.partitions().stream())
                                 .map(it -> it.errorCode()));
-        return errors.map(response -> {
-                    if (isCommitted(group.id(), response, notes)) {
-                        copied.put(group.id(), now);
-                    }
-                    return response;
-                })
-                .mapEmpty();
     }
 
-    /** Throws errors that may pass. */
-    private static boolean isCommitted(String group, Stream<Short> errors, MirrorNotes notes) {
+    private Future<Stream<Short>> delete(SourceGroup group, List<TopicPlan> plans) {
+        OffsetDeleteRequestData request = new OffsetDeleteRequestData().setGroupId(group.id());
+        plans.stream()
+                .filter(it -> !it.plan().deletions().isEmpty())
+                // A share group can only delete all its offsets in a topic.
+                .filter(it -> !group.isShare()
+                        || (it.plan().copied().isEmpty() && !it.plan().keepsOwn()))
+                .forEach(it -> request.topics()
+                        .add(new OffsetDeleteRequestTopic()
+                                .setName(it.topic())
+                                .setPartitions(it.plan().deletions().stream()
+                                        .map(index -> new OffsetDeleteRequestPartition().setPartitionIndex(index))
+                                        .toList())));
+        if (request.topics().isEmpty()) {
+            return Future.succeededFuture(Stream.empty());
+        }
+        return group.isShare()
+                ? own.<DeleteShareGroupOffsetsResponseData>askCoordinator(
+                                group.id(), ShareOffsets.delete(request), ShareOffsets.VERSION)
+                        .map(ShareOffsets::errors)
+                : own.<OffsetDeleteResponseData>askCoordinator(group.id(), request, 0)
+                        .map(response -> Stream.concat(
+                                Stream.of(response.errorCode()),
+                                response.topics().stream()
+                                        .flatMap(topic -> topic.partitions().stream())
+                                        .map(it -> it.errorCode())));
+    }
+
+    /** Throws retriable errors, and notes the others. */
+    private static boolean isAccepted(String group, Stream<Short> errors, MirrorNotes notes) {
         Errors error = errors.map(Errors::forCode)
                 .filter(it -> it != Errors.NONE)
                 .findFirst()
                 .orElse(Errors.NONE);
-        if (error == Errors.UNKNOWN_MEMBER_ID || error == Errors.NON_EMPTY_GROUP) {
+        if (HAS_MEMBERS.contains(error)) {
             notes.add("Offsets are not copied for groups with members in this cluster", group);
         } else if (error.exception() instanceof RetriableException) {
             MirrorException.check("Group " + group, error.code(), null);
         } else if (error != Errors.NONE) {
-            notes.add("Offsets are not copied (" + error.message() + ")", group);
+            notes.addProblem("Offsets are not copied (" + error.message() + ")", group);
         }
         return error == Errors.NONE;
     }

@@ -5,16 +5,18 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.TopicImage;
-import io.tailrace.protocol.mirror.MirrorProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,12 +25,10 @@ final class MirrorCommands {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorCommands.class);
 
     /** The command line waits 30 s for a response. */
-    private static final long PATIENCE_MS = 20_000;
+    private static final long TIMEOUT_MS = 20_000;
 
     private static final long FIRST_ROUND_MS = 5_000;
     private static final long URGENT_MS = 3_000;
-    private static final long QUIET_MS = 1_000;
-    private static final long LONGEST_QUIET_MS = 15_000;
 
     private final Vertx vertx;
     private final OwnCluster own;
@@ -69,22 +69,18 @@ final class MirrorCommands {
     }
 
     /** Returns the lines of the report. */
-    Future<List<String>> run(String command, Map<String, String> arguments, boolean isDryRun) {
-        long deadlineMs = System.currentTimeMillis() + PATIENCE_MS;
-        if (isDryRun && !command.equals(MirrorProtocol.SWITCH)) {
-            throw new MirrorException("Only the switch has a dry run.");
-        }
+    Future<List<String>> run(MirrorCommand command) {
         Future<List<String>> done =
                 switch (command) {
-                    case MirrorProtocol.START -> start(MirrorSettings.parse(arguments));
-                    case MirrorProtocol.SWITCH ->
-                        arguments.containsKey(MirrorProtocol.FORCE)
-                                ? queueUrgent(() -> switchTopics(arguments, isDryRun, deadlineMs))
-                                : queue(() -> switchTopics(arguments, isDryRun, deadlineMs));
-                    case MirrorProtocol.STOP -> stop(arguments.containsKey(MirrorProtocol.DELETE));
-                    default -> throw new MirrorException("This release has no such command for mirrors.");
+                    case MirrorCommand.Start it -> start(it.settings());
+                    case MirrorCommand.Switch it -> switchTopics(it);
+                    case MirrorCommand.Truncate it -> truncate(it.topics());
+                    case MirrorCommand.Back it -> back(it.sourceEnds());
+                    case MirrorCommand.Stop it -> stop(it.deletesCopies());
                 };
-        return isDryRun ? done : done.onSuccess(report -> LOG.info("mirror: {}", String.join(" ", report)));
+        return command instanceof MirrorCommand.Switch it && it.isDryRun()
+                ? done
+                : done.onSuccess(report -> LOG.info("mirror: {}", String.join(" ", report)));
     }
 
     /** Waits a moment for the first round, so that the status has the topics. */
@@ -95,79 +91,89 @@ final class MirrorCommands {
                 .map(report));
     }
 
-    private Future<List<String>> switchTopics(Map<String, String> arguments, boolean isDryRun, long deadlineMs) {
-        Set<String> named = arguments.keySet().stream()
-                .filter(key -> key.startsWith(MirrorProtocol.TOPIC))
-                .map(key -> key.substring(MirrorProtocol.TOPIC.length()))
-                .collect(Collectors.toSet());
-        List<String> unknown = named.stream()
-                .filter(name -> own.image()
-                        .topic(name)
-                        .flatMap(MirrorState::of)
-                        .filter(it -> !it.isRestore())
-                        .isEmpty())
-                .toList();
+    private Future<List<String>> switchTopics(MirrorCommand.Switch command) {
+        long deadlineMs = System.currentTimeMillis() + TIMEOUT_MS;
+        Supplier<Future<List<String>>> work = () -> {
+            requireCopies(command.topics());
+            return new MirrorSwitch(vertx, own, mirror.get(), command, deadlineMs).run();
+        };
+        return command.isForced() ? queueUrgent(work) : queue(work);
+    }
+
+    /** Returns the named copies; throws if a topic is none. */
+    private List<TopicImage> requireCopies(Set<String> names) {
+        List<TopicImage> copies =
+                own.copies().stream().filter(it -> names.contains(it.name())).toList();
+        Set<String> unknown = new HashSet<>(names);
+        copies.forEach(it -> unknown.remove(it.name()));
         if (!unknown.isEmpty()) {
             throw new MirrorException("These topics are not mirrored: " + MirrorSteps.some(unknown)
                     + ". tailrace mirror status lists those that are.");
         }
-        boolean isForced = arguments.containsKey(MirrorProtocol.FORCE);
-        // A topic may be younger than the last round.
-        Future<?> discovered = named.isEmpty() && !isForced ? discover() : Future.succeededFuture();
-        return discovered.compose(done -> {
-            List<TopicImage> copies = own.following().stream()
-                    .filter(it -> named.isEmpty() || named.contains(it.name()))
-                    .toList();
-            if (copies.isEmpty()) {
-                return Future.succeededFuture(List.of("No topic is left to switch."));
-            }
-            MirrorSwitch change = new MirrorSwitch(vertx, own, copies, deadlineMs);
-            if (isForced) {
-                return change.force(isDryRun);
-            }
-            MirrorRounds rounds = mirror.get()
-                    .orElseThrow(() -> new MirrorException(
-                            "The mirror is stopped. Start it again, or add --force to switch with what is copied."));
-            return isDryRun ? change.rehearse(rounds, quietMs(arguments)) : change.run(rounds, quietMs(arguments));
-        });
+        return copies;
     }
 
-    /** The switch reports a source that cannot be reached. */
-    private Future<?> discover() {
-        return mirror.get()
-                .map(MirrorRounds::source)
-                .<Future<?>>map(source -> source.topics(null)
-                        .compose(topics -> new TopicCopy(source, own).run(topics, new MirrorNotes()))
-                        .otherwiseEmpty())
-                .orElseGet(Future::succeededFuture);
-    }
-
-    private static long quietMs(Map<String, String> arguments) {
-        String text = arguments.getOrDefault(MirrorProtocol.QUIET_MS, Long.toString(QUIET_MS));
-        if (!text.matches("[1-9][0-9]{0,4}") || Long.parseLong(text) > LONGEST_QUIET_MS) {
-            throw new MirrorException("--quiet-ms takes a number from 1 to " + LONGEST_QUIET_MS + ".");
+    /** Gives the leaders the permission to truncate. It covers only the partitions that are halted now. */
+    private Future<List<String>> truncate(Set<String> names) {
+        Map<String, String> marks = new HashMap<>();
+        List<String> partitions = new ArrayList<>();
+        for (TopicImage topic : requireCopies(names)) {
+            Map<Integer, Halt> halts = own.marks().halts(topic);
+            halts.values().removeIf(it -> it == Halt.MISSED_TOMBSTONES);
+            if (halts.isEmpty() || !MirrorState.follows(topic)) {
+                throw new MirrorException("No partition of " + topic.name()
+                        + " waits for truncation. tailrace mirror status lists the topics that do.");
+            }
+            for (int index : halts.keySet()) {
+                marks.put(MirrorMarks.haltKey(topic.id(), index), Halt.TRUNCATING.name());
+                partitions.add(topic.name() + "-" + index);
+            }
         }
-        return Long.parseLong(text);
+        return own.mark(marks)
+                .map(List.of("The mirror drops the records that the source has lost, and continues: "
+                        + MirrorSteps.many(partitions) + "."));
     }
 
-    private Future<List<String>> stop(boolean deletes) {
-        return queueUrgent(() -> own.change(new MirrorChange.Define(Map.of())).compose(stopped -> {
-            List<TopicImage> left = own.following();
-            String stop = "The mirror is stopped, and its login is removed.";
-            String topics = MirrorSteps.count(left.size(), "topic");
-            if (left.isEmpty() || !deletes) {
-                return Future.succeededFuture(
-                        left.isEmpty()
-                                ? List.of(stop)
-                                : List.of(
-                                        stop,
-                                        "Not switched and read-only: " + topics
-                                                + ". Start the mirror again to continue, or add --delete."));
-            }
-            return own.change(new ControllerRequest.DeleteTopics(left.stream()
-                            .map(it -> ControllerRequest.TopicRef.identified(it.id()))
-                            .toList()))
-                    .map(List.of(stop, "Deleted the copies of " + topics + "."));
-        }));
+    /** Notes the source's new ends. The round that follows no longer reports the returned records as missing here. */
+    private Future<List<String>> back(Map<String, Long> sourceEnds) {
+        Map<String, String> marks = new HashMap<>();
+        own.copies().stream()
+                .filter(it -> !MirrorState.follows(it) && sourceEnds.containsKey(it.name()))
+                .forEach(it -> marks.put(MirrorMarks.backKey(it.id()), String.valueOf(sourceEnds.get(it.name()))));
+        return own.mark(marks)
+                .compose(stored -> queueRound()
+                        .timeout(FIRST_ROUND_MS, TimeUnit.MILLISECONDS)
+                        .otherwiseEmpty())
+                .map(List.of("The source has the records of " + MirrorSteps.count(marks.size(), "topic") + " again."));
+    }
+
+    private Future<List<String>> stop(boolean deletesCopies) {
+        return queueUrgent(() -> mirror.get()
+                .map(it -> it.groups().settle())
+                .orElseGet(Future::succeededFuture)
+                .compose(settled -> own.change(new MirrorChange.Define(Map.of())))
+                .compose(stopped -> deletesCopies ? deleteCopies() : Future.succeededFuture(describeCopies()))
+                .compose(report -> own.mark(own.marks().obsolete())
+                        .map(Stream.concat(
+                                        Stream.of("The mirror is stopped, and its login is removed."), report.stream())
+                                .toList())));
+    }
+
+    private Optional<String> describeCopies() {
+        int count = own.following().size();
+        return count == 0
+                ? Optional.empty()
+                : Optional.of("Not switched and read-only: " + MirrorSteps.count(count, "topic")
+                        + ". Start the mirror again to continue, or add --delete.");
+    }
+
+    private Future<Optional<String>> deleteCopies() {
+        List<ControllerRequest.TopicRef> copies = own.following().stream()
+                .map(it -> ControllerRequest.TopicRef.identified(it.id()))
+                .toList();
+        return copies.isEmpty()
+                ? Future.succeededFuture(Optional.empty())
+                : own.change(new ControllerRequest.DeleteTopics(copies))
+                        .map(Optional.of("Deleted the copies of " + MirrorSteps.count(copies.size(), "topic") + "."));
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Why a step of the mirror failed, in a sentence for the operator. */
 final class MirrorException extends RuntimeException {
-    private static final int LONGEST_REASON = 2_000;
+    private static final int MAX_REASON_LENGTH = 2_000;
 
     private final boolean isPassing;
 
@@ -42,10 +42,14 @@ final class MirrorException extends RuntimeException {
                 : failure instanceof RetriableException || failure instanceof IOException;
     }
 
-    /** One line of bounded length. */
+    /** Returns the message as one line of bounded length. */
     static String reason(Throwable failure) {
+        return reason(failure, MAX_REASON_LENGTH);
+    }
+
+    static String reason(Throwable failure, int maxLength) {
         String text = (failure.getMessage() == null ? failure.toString() : failure.getMessage())
                 .replaceAll("\\p{Cntrl}+", " ");
-        return text.length() > LONGEST_REASON ? text.substring(0, LONGEST_REASON) + "..." : text;
+        return text.length() > maxLength ? text.substring(0, maxLength) + "..." : text;
     }
 }

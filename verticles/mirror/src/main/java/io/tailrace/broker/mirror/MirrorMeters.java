@@ -37,8 +37,12 @@ final class MirrorMeters {
 
     void show(Collection<CopiedPartition> all) {
         partitions.set(all.size());
-        failing.set(all.stream().filter(it -> !it.problem.isEmpty()).count());
+        failing.set(all.stream().filter(it -> !it.problem().isEmpty()).count());
         lag.set(all.stream().mapToLong(CopiedPartition::lag).sum());
+    }
+
+    long failingPartitions() {
+        return failing.get();
     }
 
     void copied(int count) {

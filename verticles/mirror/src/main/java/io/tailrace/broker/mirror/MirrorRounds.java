@@ -10,22 +10,27 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
-/** One look at the source after another, on the controller's node: topics, groups, rules and quotas. */
+/** Copies topics, groups, rules and quotas in periodic rounds. It runs on the controller's node. */
 final class MirrorRounds {
+    static final String UNREACHABLE = "Cannot reach the source";
+
     private static final Logger LOG = LoggerFactory.getLogger(MirrorRounds.class);
 
     private final SourceCluster source;
     private final OwnCluster own;
     private final GroupCopy groups;
     private final AccessCopy access;
-    private List<String> notes = List.of("The mirror has not looked at the source yet.");
+    private MirrorNotes notes = new MirrorNotes();
+    private volatile int problemCount;
 
     MirrorRounds(SourceCluster source, OwnCluster own) {
         this.source = source;
         this.own = own;
         this.groups = new GroupCopy(own);
         this.access = new AccessCopy(source, own);
+        notes.addProblem("The mirror has not looked at the source yet");
     }
 
     SourceCluster source() {
@@ -36,51 +41,75 @@ final class MirrorRounds {
         return groups;
     }
 
-    /** What the last round could not copy. */
-    List<String> notes() {
+    /** Returns the notes of the last round. */
+    MirrorNotes notes() {
         return notes;
     }
 
-    /** Never fails. */
-    Future<?> run() {
-        MirrorNotes found = new MirrorNotes();
-        Future<?> round = source.topics(null).compose(topics -> copyDefinitions(topics, found)
-                .compose(copied -> found.orNote("Offsets of groups are not copied", copyGroups(topics, found)))
-                .compose(copied -> findLateWrites(topics, found)));
-        return found.orNote("Cannot reach the source", round).onSuccess(done -> {
-            List<String> before = notes;
-            notes = found.lines();
-            notes.stream().filter(it -> !before.contains(it)).forEach(it -> LOG.info("mirror: {}", it));
-        });
+    /** Returns the number of problems that the last round found. Safe from any thread. */
+    int problemCount() {
+        return problemCount;
     }
 
-    /** Topics, rules and quotas. When all topics are switched, rules and quotas are this cluster's own. */
+    /** Runs one round. The future never fails. */
+    Future<?> run() {
+        MirrorNotes found = new MirrorNotes();
+        Future<?> round = source.topics(null)
+                .transform(topics -> {
+                    if (topics.failed()) {
+                        found.addProblem(UNREACHABLE + ": " + MirrorException.reason(topics.cause()));
+                        return groups.settle();
+                    }
+                    return copyDefinitions(topics.result(), found)
+                            .compose(copied -> found.orProblem(
+                                    "Offsets of groups are not copied", copyGroups(topics.result(), found)))
+                            .compose(copied -> findLateWrites(topics.result(), found))
+                            .mapEmpty();
+                })
+                .compose(done -> own.mark(own.marks().obsolete()));
+        return found.orProblem("The mirror's last round failed", round).onSuccess(done -> publish(found));
+    }
+
+    private void publish(MirrorNotes found) {
+        List<String> before = notes.lines();
+        List<String> problems = found.problems();
+        notes = found;
+        problemCount = problems.size();
+        for (String line : found.lines()) {
+            if (!before.contains(line)) {
+                LOG.atLevel(problems.contains(line) ? Level.WARN : Level.INFO).log("mirror: {}", line);
+            }
+        }
+    }
+
+    /** Copies topics, rules and quotas. When all topics are switched, rules and quotas are this cluster's own. */
     Future<?> copyDefinitions(SourceTopics topics, MirrorNotes found) {
-        return found.orNote("Topics are not copied", new TopicCopy(source, own).run(topics, found))
-                .compose(copied -> own.startTransactionCoordinators())
-                .compose(copied -> own.following().isEmpty() && !own.copies().isEmpty()
+        TopicCopy copy = new TopicCopy(source, own);
+        return found.orProblem("Topics are not copied", copy.run(topics, found))
+                .compose(copied -> own.mark(Map.of(MirrorMarks.UNCOPIED, MirrorSteps.many(copy.uncopied(topics)))))
+                .compose(stored -> own.startTransactionCoordinators())
+                .compose(started -> own.following().isEmpty() && !own.copies().isEmpty()
                         ? Future.succeededFuture()
                         : access.run(found).mapEmpty());
     }
 
-    /** The groups with members, or with offsets in these copies; none if the mirror skips groups. */
+    /** Returns the groups that have members, or that have or had offsets in these copies; none if the mirror skips groups. */
     Future<List<SourceGroup>> readGroups(
             SourceTopics topics, List<TopicImage> copies, boolean stable, MirrorNotes found) {
-        Set<String> names = copies.stream()
-                .filter(topics::hasOriginal)
-                .map(TopicImage::name)
-                .collect(Collectors.toSet());
+        Set<String> names = copies.stream().map(TopicImage::name).collect(Collectors.toSet());
         return names.isEmpty() || !source.settings().copies("groups")
                 ? Future.succeededFuture(List.of())
-                : SourceGroup.read(source, topics, names, stable, found);
+                : SourceGroup.read(source, topics, names, own.marks().groups(copies), stable, found);
     }
 
+    /** A copy whose original is gone keeps its groups' offsets, although the source has deleted them. */
     private Future<?> copyGroups(SourceTopics topics, MirrorNotes found) {
-        List<TopicImage> following = own.following();
-        return readGroups(topics, following, false, found)
-                .onSuccess(groups::retain)
-                .compose(all -> own.offsets(own.leaders(following), MirrorSide.Bound.END)
-                        .compose(ends -> groups.run(all, ends.known(), found)));
+        List<TopicImage> copies =
+                own.following().stream().filter(topics::hasOriginal).toList();
+        return readGroups(topics, copies, false, found)
+                .compose(all -> own.offsets(own.leaders(copies), MirrorSide.Bound.END)
+                        .compose(ends -> groups.run(all, copies, ends.known(), found)))
+                .recover(failure -> groups.settle().transform(settled -> Future.failedFuture(failure)));
     }
 
     /** A producer that was forgotten at the source writes records that no consumer of this cluster gets. */
@@ -90,11 +119,15 @@ final class MirrorRounds {
                 .toList();
         return source.offsets(topics.leaders(switched), MirrorSide.Bound.END).onSuccess(ends -> {
             Map<String, Long> sums = MirrorSide.byTopic(ends.known());
+            MirrorMarks marks = own.marks();
             switched.stream()
-                    .filter(it -> sums.getOrDefault(it.name(), 0L)
-                            > MirrorState.of(it).orElseThrow().switchedAt())
-                    .forEach(
-                            it -> found.add("The source has records that are not here, in switched topics", it.name()));
+                    .filter(it -> sums.getOrDefault(it.name(), 0L) > marks.knownSourceEnd(it))
+                    .forEach(it -> found.addProblem(
+                            "The source has records that are not here, in switched topics", it.name()));
+            ends.missing()
+                    .keySet()
+                    .forEach(it -> found.addProblem(
+                            "The source cannot be checked for later records, in switched topics", it.topic()));
         });
     }
 }

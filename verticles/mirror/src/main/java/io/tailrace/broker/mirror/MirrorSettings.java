@@ -29,6 +29,7 @@ record MirrorSettings(Map<String, String> values) {
     static final String ANY_MECHANISM = "ANY";
 
     private static final String CLUSTER_ID = "cluster.id";
+    private static final String RESERVED_PREFIX = "__";
     private static final String EMPTY_AT = "empty.at.ms";
     private static final String PROTOCOL = "security.protocol";
     private static final String MECHANISM = MirrorProtocol.CLIENT + "sasl.mechanism";
@@ -81,8 +82,14 @@ record MirrorSettings(Map<String, String> values) {
                 .toList();
     }
 
-    /** Which topics are copied. */
+    /** Returns the test for topics to copy. Providers such as MSK write to topics of their own that begin with {@code __}, so these must be named. */
     Predicate<String> topics() {
+        boolean namesReserved = values.getOrDefault(MirrorProtocol.TOPICS, "").contains(RESERVED_PREFIX);
+        return patterns().and(name -> namesReserved || !name.startsWith(RESERVED_PREFIX));
+    }
+
+    /** Returns the test of {@code --topics} and {@code --except} alone. */
+    Predicate<String> patterns() {
         try {
             return Pattern.compile(values.getOrDefault(MirrorProtocol.TOPICS, ".*"))
                     .asMatchPredicate()

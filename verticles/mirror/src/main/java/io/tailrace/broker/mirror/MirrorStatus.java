@@ -16,41 +16,63 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.jspecify.annotations.Nullable;
 
 /** The rows of {@link MirrorProtocol#STATUS}. Lag is measured when it is asked for, from the source's end to what consumers can read here. */
 record MirrorStatus(OwnCluster own) {
     /** The resource by which the controller's node asks another one for the problems of its partitions. */
     static final String PROBLEMS = "problems";
 
-    private static final long PATIENCE_MS = 5_000;
+    private static final String ABORT_PENDING =
+            "The forced switch has not aborted the source's open transactions. Run it again.";
+    private static final long TIMEOUT_MS = 5_000;
     private static final long UNKNOWN = -1;
 
     /** @param mirror empty if it is stopped */
     Future<List<Map.Entry<String, String>>> rows(Optional<MirrorRounds> mirror) {
-        List<Map.Entry<String, String>> rows = new ArrayList<>();
         Map<String, String> problems = new HashMap<>();
-        mirror.ifPresent(it -> {
-            rows.add(Map.entry(MirrorProtocol.SOURCE, it.source().settings().source()));
-            it.notes().forEach(note -> rows.add(Map.entry(MirrorProtocol.NOTE, note)));
-        });
-        Future<Map<String, Long>> lags = mirror.map(it -> lags(it.source())
-                        .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
-                        .otherwise(Map.of()))
+        Future<Map<String, Long>> lags = mirror.map(it -> lags(it.source()).timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS))
                 .orElseGet(() -> Future.succeededFuture(Map.of()));
         Future<?> asked = mirror.isPresent() ? askNodes(problems) : Future.succeededFuture();
-        return Future.all(lags, asked).map(known -> {
+        return Future.join(lags, asked).otherwiseEmpty().map(done -> {
+            List<Map.Entry<String, String>> rows = new ArrayList<>();
+            mirror.ifPresent(it -> rows.addAll(noteRows(it, lags.cause())));
             for (TopicImage topic : own.copies()) {
                 String state = !MirrorState.follows(topic) ? "switched" : mirror.isPresent() ? "following" : "stopped";
                 String row = String.join(
                         MirrorProtocol.SEPARATOR,
                         state,
                         Integer.toString(topic.partitions().size()),
-                        Long.toString(lags.result().getOrDefault(topic.name(), UNKNOWN)),
-                        problems.getOrDefault(topic.name(), ""));
+                        Long.toString(lags.failed() ? UNKNOWN : lags.result().getOrDefault(topic.name(), UNKNOWN)),
+                        storedProblem(topic).orElse(problems.getOrDefault(topic.name(), "")));
                 rows.add(Map.entry(MirrorProtocol.TOPIC + topic.name(), row));
             }
             return rows;
         });
+    }
+
+    /** @param failure of this request's own call to the source, which is newer than the last round; null if it succeeded */
+    private static List<Map.Entry<String, String>> noteRows(MirrorRounds mirror, @Nullable Throwable failure) {
+        List<String> lines = new ArrayList<>(mirror.notes().lines());
+        int problems = mirror.notes().problems().size();
+        if (failure != null && lines.stream().noneMatch(it -> it.startsWith(MirrorRounds.UNREACHABLE))) {
+            lines.addFirst(MirrorRounds.UNREACHABLE + ": " + MirrorException.reason(failure));
+            problems++;
+        }
+        List<Map.Entry<String, String>> rows = new ArrayList<>();
+        rows.add(Map.entry(MirrorProtocol.SOURCE, mirror.source().settings().source()));
+        rows.add(Map.entry(MirrorProtocol.PROBLEM_COUNT, Integer.toString(problems)));
+        lines.forEach(line -> rows.add(Map.entry(MirrorProtocol.NOTE, line)));
+        return rows;
+    }
+
+    /** Returns the problem that the metadata has for a topic. It is known also while the mirror or the partition's leader is stopped. */
+    private Optional<String> storedProblem(TopicImage topic) {
+        MirrorMarks marks = own.marks();
+        if (MirrorState.follows(topic)) {
+            return marks.halts(topic).values().stream().sorted().findFirst().map(Halt::message);
+        }
+        return marks.awaitsAbort(topic) ? Optional.of(ABORT_PENDING) : Optional.empty();
     }
 
     /** Only of topics of which both sides have returned all ends. */
@@ -87,7 +109,7 @@ record MirrorStatus(OwnCluster own) {
                 .toList();
         return MirrorSteps.each(
                 nodes, node -> own.<DescribeConfigsResponseData>ask(node.id(), request, NodeMirror.DESCRIBE_VERSION)
-                        .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
+                        .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                         .onSuccess(response -> response.results()
                                 .getFirst()
                                 .configs()

@@ -2,288 +2,322 @@
 package io.tailrace.broker.mirror;
 
 import io.tailrace.broker.mirror.MirrorSide.Bound;
+import io.tailrace.broker.mirror.SwitchMachine.Effect;
+import io.tailrace.broker.mirror.SwitchMachine.Event;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/**
- * One switch: the copies of some topics become the originals.
- *
- * <p>Kafka has no read-only mode, so the operator cuts the clients off, and the switch checks that nothing moves. All steps but the last can be repeated. The
- * last one is a change of the metadata, so a switch that fails leaves the topics following.
- */
+/** Runs the steps that a {@link SwitchMachine} asks for against both clusters, and collects the notes for the report. */
 final class MirrorSwitch {
-    /** The source's ends and the groups' offsets at one moment. */
-    private record Sample(Map<TopicPartition, Long> ends, List<SourceGroup> groups) {}
-
-    /** For the leaders here to learn of the switch. */
-    private static final long TAKE_OVER_MS = 5_000;
-
-    private static final long MEMBERS_MS = 3_000;
+    private static final Logger LOG = LoggerFactory.getLogger(MirrorSwitch.class);
+    private static final long MEMBERS_TIMEOUT_MS = 3_000;
+    private static final Event DONE = new Event.Done();
 
     private final Vertx vertx;
     private final OwnCluster own;
-    private final List<TopicImage> copies;
-    private final Set<String> names;
-    private final long deadlineMs;
+    private final Optional<MirrorRounds> running;
+    private final MirrorCommand.Switch command;
+    private final SwitchMachine machine;
     private final MirrorNotes notes = new MirrorNotes();
+    private final Promise<List<String>> report = Promise.promise();
+    private List<TopicImage> copies = List.of();
+    private Set<String> names = Set.of();
+    private List<SourceGroup> groups = List.of();
 
-    /** @param deadlineMs no topic is switched later, because the command does not wait any longer */
-    MirrorSwitch(Vertx vertx, OwnCluster own, List<TopicImage> copies, long deadlineMs) {
+    /** @param running empty if the mirror is stopped */
+    MirrorSwitch(
+            Vertx vertx,
+            OwnCluster own,
+            Optional<MirrorRounds> running,
+            MirrorCommand.Switch command,
+            long deadlineMs) {
         this.vertx = vertx;
         this.own = own;
-        this.copies = copies;
-        this.names = copies.stream().map(TopicImage::name).collect(Collectors.toSet());
-        this.deadlineMs = deadlineMs;
+        this.running = running;
+        this.command = command;
+        this.machine = new SwitchMachine(command, deadlineMs);
     }
 
-    /** Returns the report. */
-    Future<List<String>> run(MirrorRounds mirror, long quietMs) {
-        SourceCluster source = mirror.source();
-        return watch(mirror, quietMs)
-                .compose(obstacles -> obstacles.isEmpty()
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(new MirrorException(String.join(" ", obstacles))))
-                .compose(quiet -> withTopics(source, topics -> endTransactions(source, topics)))
-                .compose(ended -> withTopics(source, topics -> stableEnds(source, topics)))
-                .compose(ends -> patiently(() -> awaitCopies(ends))
-                        .compose(copied -> withTopics(source, topics -> copyGroups(mirror, topics, ends)))
-                        .compose(groups -> withTopics(source, topics -> unchanged(source, topics, ends))
-                                .compose(epoch -> takeOver(ends, epoch))
-                                .compose(done -> copyMembers(source, groups))
-                                .map(done -> report("Switched " + subject() + " with the offsets of "
-                                        + MirrorSteps.count(
-                                                groups.stream()
-                                                        .filter(SourceGroup::hasOffsets)
-                                                        .count(),
-                                                "group")
-                                        + ". Producers can write here now."))));
+    /** Returns the lines of the report. */
+    Future<List<String>> run() {
+        apply(machine.start());
+        return report.future();
     }
 
-    /** Returns what {@link #run} would do, and what stands in its way. */
-    Future<List<String>> rehearse(MirrorRounds mirror, long quietMs) {
-        SourceCluster source = mirror.source();
-        return watch(mirror, quietMs).compose(obstacles -> withTopics(
-                        source, topics -> OpenTransactions.find(source, topics.brokers(), names)
-                                .onSuccess(open -> open.forEach(it -> notes.add(
-                                        "It would abort the open transactions of",
-                                        it.state().transactionalId())))
-                                .compose(open -> sample(mirror, topics)))
-                .compose(sample -> own.offsets(own.leaders(copies), Bound.END).map(here -> {
-                    long lag = sample.ends().entrySet().stream()
-                            .mapToLong(it ->
-                                    Math.max(0, it.getValue() - here.known().getOrDefault(it.getKey(), 0L)))
-                            .sum();
-                    obstacles.forEach(it -> notes.add("It would fail now. " + it));
-                    noteMembers(sample.groups());
-                    mirror.notes().forEach(notes::add);
-                    return report("The switch would take over " + subject() + " with the offsets of "
-                            + MirrorSteps.count(sample.groups().size(), "group") + ". " + "Left to copy: "
-                            + MirrorSteps.count(lag, "record") + ".");
-                })));
-    }
-
-    /** Switches with what is copied, without the source. Returns the report. */
-    Future<List<String>> force(boolean isDryRun) {
-        if (isDryRun) {
-            return Future.succeededFuture(report("The switch would take over " + subject()
-                    + " as far as they are copied, and abort their open transactions."));
+    private void apply(Effect effect) {
+        switch (effect) {
+            case Effect.Run it -> {
+                Future<?> due = it.delayMs() > 0 ? vertx.timer(it.delayMs()) : Future.succeededFuture();
+                due.compose(now -> step(it.state()))
+                        .otherwise(MirrorSwitch::failed)
+                        .map(event -> machine.on(event, System.currentTimeMillis()))
+                        .onComplete(this::apply, report::fail);
+            }
+            case Effect.Succeed it -> {
+                // A dry run has listed its obstacles already.
+                String text = String.join(" ", it.report());
+                report.complete(MirrorNotes.fit(Stream.concat(
+                                it.report().stream(), notes.lines().stream().filter(line -> !text.contains(line)))
+                        .distinct()
+                        .toList()));
+            }
+            case Effect.Fail it -> report.fail(new MirrorException(it.reason()));
         }
-        return patiently(() -> own.offsets(own.leaders(copies), Bound.END).map(MirrorSide.Offsets::all))
-                .compose(ends -> takeOver(ends, -1))
-                .compose(switched -> notes.orNote(
-                        "Abort the remaining transactions with kafka-transactions.sh",
-                        MirrorSteps.patiently(
-                                vertx,
-                                deadlineMs + TAKE_OVER_MS,
-                                () -> MirrorSteps.each(
-                                        own.leaders(copies).entrySet(),
-                                        it -> OpenTransactions.abortHere(
-                                                own, it.getKey(), it.getValue().node())))))
-                .map(aborted -> report("Switched " + subject()
-                        + " without the source. Records and offsets that were not copied are missing."));
     }
 
-    /** Returns what has moved at the source during the quiet time. Settings, rules and quotas are copied meanwhile. */
-    private Future<List<String>> watch(MirrorRounds mirror, long quietMs) {
-        Map<String, String> problems = new HashMap<>();
-        return withTopics(mirror.source(), topics -> sample(mirror, topics).compose(first -> Future.all(
-                                vertx.timer(quietMs),
-                                mirror.copyDefinitions(topics, new MirrorNotes()),
-                                new MirrorStatus(own).askNodes(problems))
-                        .map(first)))
-                .compose(first -> withTopics(mirror.source(), topics -> sample(mirror, topics))
-                        .map(second -> Stream.concat(movement(first, second).stream(), incomplete(problems))
-                                .toList()));
+    private static Event failed(Throwable failure) {
+        boolean isRetriable = MirrorException.isPassing(failure);
+        if (!isRetriable && !(failure instanceof MirrorException || failure instanceof KafkaException)) {
+            LOG.warn("a step of the switch failed", failure);
+        }
+        return new Event.Failed(MirrorException.reason(failure), isRetriable);
     }
 
-    /** Other problems of a copy may pass while the switch waits. */
-    private Stream<String> incomplete(Map<String, String> problems) {
-        List<String> topics = names.stream()
-                .filter(it -> CopiedPartition.MISSED_TOMBSTONES.equals(problems.get(it)))
-                .toList();
-        return topics.isEmpty()
-                ? Stream.empty()
-                : Stream.of(MirrorSteps.some(topics) + ": " + CopiedPartition.MISSED_TOMBSTONES);
+    private Future<Event> step(SwitchMachine.State state) {
+        return switch (state) {
+            case SURVEYING -> needsSource() ? withTopics(this::survey) : surveyHere();
+            case SAMPLING, RESAMPLING -> withTopics(this::sample);
+            case ESTIMATING -> withTopics(this::estimate);
+            case ABORTING_AT_SOURCE -> withTopics(this::abortAtSource);
+            case READING_ENDS ->
+                withTopics(topics -> sourceEnds(topics, Bound.END).compose(ends -> sourceEnds(topics, Bound.STABLE_END)
+                        .map(stable -> new Event.SourceEnds(ends, stable))));
+            case AWAITING_COPIES -> offsetsHere(Bound.STABLE_END).map(here -> new Event.Ends(here.known()));
+            case COPYING_GROUPS -> withTopics(this::copyGroups);
+            case VERIFYING -> withTopics(this::verify);
+            case READING_COPIES -> offsetsHere(Bound.END).map(here -> new Event.Ends(here.all()));
+            case MARKING -> markAborts(copies, "pending").map(DONE);
+            case COMMITTING -> commit().map(DONE);
+            case AWAITING_LEADERS ->
+                offsetsHere(Bound.END).map(MirrorSide.Offsets::all).map(DONE);
+            case COPYING_MEMBERS -> copyMembers().map(DONE);
+            case ABORTING_HERE -> abortHere().map(DONE);
+        };
     }
 
-    private Future<Sample> sample(MirrorRounds mirror, SourceTopics topics) {
-        return ends(mirror.source(), topics, Bound.END).compose(ends -> mirror.readGroups(topics, copies, false, notes)
-                .map(groups -> new Sample(
-                        ends, groups.stream().filter(SourceGroup::hasOffsets).toList())));
+    /** A switch of all topics needs the source even without copies, because it may have topics that are not copied. */
+    private boolean needsSource() {
+        boolean hasWork = command.topics().isEmpty() || own.following().stream().anyMatch(this::isSelected);
+        return hasWork && running.isPresent() && !command.isForced();
     }
 
-    private static List<String> movement(Sample first, Sample second) {
-        Set<String> written = differing(second.ends(), first.ends());
-        Map<String, Object> before = first.groups().stream()
-                .collect(Collectors.toMap(SourceGroup::id, SourceGroup::offsets, (one, again) -> one));
-        List<String> reading = second.groups().stream()
-                .filter(it -> !it.offsets().equals(before.get(it.id())))
-                .map(SourceGroup::id)
-                .toList();
+    /** Selects the topics without asking the source. */
+    private Future<Event> surveyHere() {
+        select();
+        if (!command.isForced() && !copies.isEmpty()) {
+            throw new MirrorException(
+                    "The mirror is stopped. Start it again, or add --force to switch with what is copied.");
+        }
         List<String> obstacles = new ArrayList<>();
-        if (!written.isEmpty()) {
-            obstacles.add("Producers still write at the source; stop them first: " + MirrorSteps.some(written) + ".");
+        List<String> incomplete = halted(Halt.MISSED_TOMBSTONES, Map.of());
+        if (!incomplete.isEmpty()) {
+            obstacles.add("These copies may lack tombstones, so deleted keys may return: "
+                    + MirrorSteps.many(incomplete) + ".");
         }
-        if (!reading.isEmpty()) {
-            obstacles.add("Groups still commit at the source; stop them first: " + MirrorSteps.some(reading) + ".");
+        String uncopied = own.marks().get(MirrorMarks.UNCOPIED);
+        if (command.isForced() && command.topics().isEmpty() && !uncopied.equals(MirrorMarks.NONE)) {
+            obstacles.add("These topics of the source have no copy here: " + uncopied + ".");
         }
-        return obstacles;
+        return Future.succeededFuture(new Event.Surveyed(names, obstacles, !marked().isEmpty()));
     }
 
-    /** The topics in which {@code actual} lacks an offset of {@code expected}. */
-    private static Set<String> differing(Map<TopicPartition, Long> expected, Map<TopicPartition, Long> actual) {
-        return expected.entrySet().stream()
-                .filter(it -> !it.getValue().equals(actual.get(it.getKey())))
-                .map(it -> it.getKey().topic())
-                .collect(Collectors.toSet());
+    /** A topic may be younger than the last round, so the definitions are copied before the topics are selected. */
+    private Future<Event> survey(SourceTopics topics) {
+        Map<String, String> problemsOfLeaders = new HashMap<>();
+        return Future.all(mirror().copyDefinitions(topics, notes), new MirrorStatus(own).askNodes(problemsOfLeaders))
+                .map(copied -> {
+                    select();
+                    List<String> obstacles = new ArrayList<>(halts(problemsOfLeaders));
+                    obstacles.addAll(problems());
+                    return new Event.Surveyed(names, obstacles, !marked().isEmpty());
+                });
     }
 
-    private Future<Void> endTransactions(SourceCluster source, SourceTopics topics) {
-        return OpenTransactions.find(source, topics.brokers(), names)
-                .compose(open -> open.isEmpty()
-                        ? Future.succeededFuture()
-                        : MirrorSteps.each(
-                                        open.stream()
-                                                .filter(OpenTransactions.Unfinished::isOngoing)
-                                                .toList(),
-                                        it -> OpenTransactions.abortAtSource(source, it)
-                                                .onSuccess(aborted -> notes.add(
-                                                        "Aborted the open transactions of",
-                                                        it.state().transactionalId())))
-                                .compose(asked -> Future.failedFuture(
-                                        MirrorException.passing("The source does not end its open transactions."))));
+    /** Returns the problems that fail the switch. An operator who names topics accepts that other things are not copied. */
+    private List<String> problems() {
+        if (!command.topics().isEmpty()) {
+            return notes.problemsOf(names);
+        }
+        List<String> problems = new ArrayList<>(notes.problems());
+        if (!problems.isEmpty()) {
+            problems.add(
+                    "Correct this, name the topics to switch, or run tailrace mirror again with --except or --skip.");
+        }
+        return problems;
     }
 
-    private Future<Map<TopicPartition, Long>> stableEnds(SourceCluster source, SourceTopics topics) {
-        return ends(source, topics, Bound.END)
-                .compose(ends -> ends(source, topics, Bound.STABLE_END).map(stable -> {
-                    require(
-                            differing(ends, stable),
-                            "Transactions are open at the source, and the mirror cannot end them; wait until they time out");
-                    return ends;
+    private void select() {
+        copies = own.following().stream().filter(this::isSelected).toList();
+        names = copies.stream().map(TopicImage::name).collect(Collectors.toSet());
+    }
+
+    private boolean isSelected(TopicImage topic) {
+        return command.topics().isEmpty() || command.topics().contains(topic.name());
+    }
+
+    /** Returns a sentence for each kind of halt. Other problems of a copy may pass while the switch waits. */
+    private List<String> halts(Map<String, String> problemsOfLeaders) {
+        List<String> sentences = new ArrayList<>();
+        for (Halt halt : Halt.values()) {
+            List<String> topics = halted(halt, problemsOfLeaders);
+            if (!topics.isEmpty()) {
+                sentences.add(MirrorSteps.many(topics) + ": " + halt.message());
+            }
+        }
+        return sentences;
+    }
+
+    /** A leader may know of a halt that is not stored yet. */
+    private List<String> halted(Halt halt, Map<String, String> problemsOfLeaders) {
+        MirrorMarks marks = own.marks();
+        return copies.stream()
+                .filter(it ->
+                        marks.halts(it).containsValue(halt) || halt.message().equals(problemsOfLeaders.get(it.name())))
+                .map(TopicImage::name)
+                .toList();
+    }
+
+    private Future<Event> sample(SourceTopics topics) {
+        return sourceEnds(topics, Bound.END).compose(ends -> mirror().readGroups(topics, copies, false, notes)
+                .map(read -> {
+                    groups = read;
+                    Map<String, Map<TopicPartition, Long>> offsets = new HashMap<>();
+                    read.forEach(group -> group.offsets()
+                            .forEach((partition, it) -> offsets.computeIfAbsent(group.id(), first -> new HashMap<>())
+                                    .put(partition, it.committedOffset())));
+                    return new Event.Sampled(ends, offsets, problems());
                 }));
     }
 
-    /** The stable end is below the high watermark, so every replica in sync has all records and markers. */
-    private Future<?> awaitCopies(Map<TopicPartition, Long> ends) {
-        return own.offsets(own.leaders(copies), Bound.STABLE_END).map(here -> {
-            require(differing(ends, here.known()), "The copies are not complete; see tailrace mirror status");
-            return here;
+    private Future<Event> estimate(SourceTopics topics) {
+        // Members that are cut off stay until their sessions end, so they are no obstacle.
+        groups.stream()
+                .filter(it -> it.hasMembers() && it.hasOffsets())
+                .forEach(it ->
+                        notes.add("The source still lists members, which must move here, of the groups", it.id()));
+        mirror().notes().lines().forEach(notes::add);
+        return OpenTransactions.find(source(), topics.brokers(), names)
+                .onSuccess(open -> open.forEach(it -> notes.add(
+                        "It would abort the open transactions of", it.state().transactionalId())))
+                .compose(open -> offsetsHere(Bound.END))
+                .map(here -> new Event.Ends(here.known()));
+    }
+
+    private Future<Event> abortAtSource(SourceTopics topics) {
+        return OpenTransactions.find(source(), topics.brokers(), names).compose(open -> MirrorSteps.each(
+                        open.stream()
+                                .filter(OpenTransactions.Unfinished::isOngoing)
+                                .toList(),
+                        it -> OpenTransactions.abortAtSource(source(), it)
+                                .onSuccess(aborted -> notes.add(
+                                        "Aborted the open transactions of",
+                                        it.state().transactionalId())))
+                .map(open.isEmpty() ? DONE : new Event.Failed("The source does not end its open transactions.", true)));
+    }
+
+    private Future<Event> copyGroups(SourceTopics topics) {
+        return mirror().readGroups(topics, copies, true, notes).compose(read -> {
+            groups = read;
+            // A group that the login cannot read may have nothing to do with the named topics.
+            List<String> earlier = command.topics().isEmpty() ? List.of() : notes.problems();
+            return mirror().groups()
+                    .run(read, copies, machine.ends(), notes)
+                    .map(copied -> new Event.GroupsCopied(
+                            read.stream().filter(SourceGroup::hasOffsets).count(),
+                            notes.problems().stream()
+                                    .filter(it -> !earlier.contains(it))
+                                    .toList()));
         });
     }
 
-    private Future<List<SourceGroup>> copyGroups(
-            MirrorRounds mirror, SourceTopics topics, Map<TopicPartition, Long> ends) {
-        return mirror.readGroups(topics, copies, true, notes)
-                .compose(groups -> mirror.groups().run(groups, ends, notes).map(groups));
-    }
-
-    /** The topics are switched, so a failure is only a note. */
-    private Future<?> copyMembers(SourceCluster source, List<SourceGroup> groups) {
-        MemberCopy members = new MemberCopy(source, own, names, notes);
-        Future<?> copied =
-                MirrorSteps.each(groups.stream().filter(SourceGroup::hasMembers).toList(), members::run);
-        return notes.orNote("Not all members of groups are copied", copied.timeout(MEMBERS_MS, TimeUnit.MILLISECONDS));
-    }
-
-    /** Members that are cut off stay until their sessions end, so they are no obstacle. */
-    private void noteMembers(List<SourceGroup> groups) {
-        groups.stream()
-                .filter(SourceGroup::hasMembers)
-                .forEach(it ->
-                        notes.add("The source still lists members, which must move here, of the groups", it.id()));
-    }
-
-    /** Returns the source's highest leader epoch. */
-    private Future<Integer> unchanged(SourceCluster source, SourceTopics topics, Map<TopicPartition, Long> ends) {
-        return ends(source, topics, Bound.END).map(now -> {
-            if (!now.equals(ends)) {
-                throw new MirrorException("Producers still write at the source; stop them first: "
-                        + MirrorSteps.some(differing(now, ends)) + ".");
+    private Future<Event> verify(SourceTopics topics) {
+        return sourceEnds(topics, Bound.END).map(ends -> {
+            List<String> obstacles = new ArrayList<>(halts(Map.of()));
+            List<String> created = new TopicCopy(source(), own).uncopied(topics);
+            if (command.topics().isEmpty() && !created.isEmpty()) {
+                obstacles.add("Topics were created at the source during the switch; run it again: "
+                        + MirrorSteps.many(created) + ".");
             }
-            return topics.leaders(copies).values().stream()
+            int epoch = topics.leaders(copies).values().stream()
                     .mapToInt(MirrorSide.Leader::epoch)
                     .max()
                     .orElse(-1);
+            return new Event.Verified(ends, epoch, obstacles);
         });
     }
 
-    private Future<?> takeOver(Map<TopicPartition, Long> ends, int sourceEpoch) {
-        if (System.currentTimeMillis() > deadlineMs) {
-            return Future.failedFuture(new MirrorException("The switch took too long; run it again."));
-        }
-        Map<String, Long> sums = MirrorSide.byTopic(ends);
+    private Future<Void> commit() {
+        Map<String, Long> sums = MirrorSide.byTopic(machine.ends());
         return own.change(new MirrorChange.Switch(copies.stream()
-                        .map(it ->
-                                new MirrorChange.SwitchedTopic(it.id(), sums.getOrDefault(it.name(), 0L), sourceEpoch))
-                        .toList()))
-                .compose(switched -> notes.orNote(
-                        "Not all leaders have begun their new epoch yet",
-                        MirrorSteps.patiently(vertx, System.currentTimeMillis() + TAKE_OVER_MS, () -> own.offsets(
-                                        own.leaders(copies), Bound.END)
-                                .map(MirrorSide.Offsets::all))));
+                .map(it -> new MirrorChange.SwitchedTopic(
+                        it.id(), sums.getOrDefault(it.name(), 0L), machine.sourceEpoch()))
+                .toList()));
     }
 
-    private Future<Map<TopicPartition, Long>> ends(SourceCluster source, SourceTopics topics, Bound bound) {
-        return source.offsets(topics.leaders(copies), bound).map(MirrorSide.Offsets::all);
+    private Future<?> copyMembers() {
+        MemberCopy members = new MemberCopy(source(), own, names, notes);
+        return MirrorSteps.each(groups.stream().filter(SourceGroup::hasMembers).toList(), members::run)
+                .timeout(MEMBERS_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
-    private static void require(Set<String> obstacles, String sentence) {
-        if (!obstacles.isEmpty()) {
-            throw MirrorException.passing(sentence + ": " + MirrorSteps.some(obstacles) + ".");
-        }
+    /** Returns the selected topics, switched or not, in which a forced switch has not aborted the source's transactions. */
+    private List<TopicImage> marked() {
+        return own.copies().stream()
+                .filter(it -> isSelected(it) && own.marks().awaitsAbort(it))
+                .toList();
     }
 
-    /** Each attempt has fresh metadata. A source that does not respond ends the switch at once. */
-    private <T> Future<T> withTopics(SourceCluster source, Function<SourceTopics, Future<T>> step) {
-        return patiently(() -> source.topics(null)
-                .recover(failure -> Future.failedFuture(new MirrorException("Cannot reach the source ("
+    private Future<Void> abortHere() {
+        List<TopicImage> topics = marked();
+        return MirrorSteps.each(
+                        own.leaders(topics).entrySet(),
+                        it -> OpenTransactions.abortHere(
+                                own, it.getKey(), it.getValue().node()))
+                .compose(aborted -> markAborts(topics, MirrorMarks.NONE));
+    }
+
+    private Future<Void> markAborts(List<TopicImage> topics, String value) {
+        return own.mark(topics.stream().collect(Collectors.toMap(it -> MirrorMarks.abortKey(it.id()), it -> value)));
+    }
+
+    private Future<Map<TopicPartition, Long>> sourceEnds(SourceTopics topics, Bound bound) {
+        return source().offsets(topics.leaders(copies), bound).map(MirrorSide.Offsets::all);
+    }
+
+    private Future<MirrorSide.Offsets> offsetsHere(Bound bound) {
+        return own.offsets(own.leaders(copies), bound);
+    }
+
+    /** Runs a step with fresh metadata. A source that does not respond ends the switch at once. */
+    private Future<Event> withTopics(Function<SourceTopics, Future<Event>> step) {
+        return source().topics(null)
+                .recover(failure -> Future.failedFuture(new MirrorException(MirrorRounds.UNREACHABLE + " ("
                         + MirrorException.reason(failure) + "). If it is lost for good, add --force.")))
-                .compose(step));
+                .compose(step);
     }
 
-    private <T> Future<T> patiently(Supplier<Future<T>> step) {
-        return MirrorSteps.patiently(vertx, deadlineMs, step);
+    private MirrorRounds mirror() {
+        return running.orElseThrow();
     }
 
-    private String subject() {
-        return MirrorSteps.count(names.size(), "topic") + " (" + MirrorSteps.some(names) + ")";
-    }
-
-    private List<String> report(String first) {
-        return Stream.concat(Stream.of(first), notes.lines().stream()).toList();
+    private SourceCluster source() {
+        return mirror().source();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.mirror;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
 import io.tailrace.broker.bus.Bus;
@@ -16,6 +17,7 @@ import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -32,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The mirror on one node: starts and ends its parts as the metadata changes, and passes requests to the controller's node. Without a mirror it has no timer,
- * connection or metric.
+ * The mirror on one node: starts and ends its parts as the metadata changes, and passes requests to the controller's node. Without a mirror it has no timer
+ * or connection.
  *
  * <p>Safe from any thread.
  */
@@ -56,7 +58,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
     private final AtomicBoolean isLookScheduled = new AtomicBoolean();
     private volatile @Nullable Running running;
     private volatile boolean isClosed;
-    private @Nullable MirrorMeters meters;
+    private volatile @Nullable MirrorMeters meters;
 
     private NodeMirror(Vertx vertx, Bus bus, OwnCluster own, MeterRegistry registry) {
         this.vertx = (VertxInternal) vertx;
@@ -75,9 +77,24 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
             mirror.look();
             closed.succeed();
         }));
+        // An alert depends on this series, so it exists without a mirror too.
+        Gauge.builder("tailrace.mirror.problems", mirror, NodeMirror::problemCount)
+                .description(
+                        "Partitions that this node cannot mirror, and on the controller the problems of the status")
+                .strongReference(true)
+                .register(registry);
         own.metadata().onChange(mirror::onImage);
         mirror.onImage(own.image());
         return mirror;
+    }
+
+    private double problemCount() {
+        Running now = running;
+        MirrorMeters known = meters;
+        if (now == null || known == null) {
+            return 0;
+        }
+        return known.failingPartitions() + (own.isController() ? now.rounds().problemCount() : 0);
     }
 
     private void onImage(ClusterImage image) {
@@ -101,11 +118,12 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
             before.source().close();
         }
         if (running == null && settings.isPresent()) {
-            meters = meters == null ? new MirrorMeters(registry) : meters;
+            MirrorMeters known = Objects.requireNonNullElseGet(meters, () -> new MirrorMeters(registry));
+            meters = known;
             SourceCluster source = new SourceCluster(vertx, settings.get(), own.seal());
             running = new Running(
                     source,
-                    new RecordCopier(vertx, bus, source, own, meters),
+                    new RecordCopier(vertx, bus, source, own, known),
                     new MirrorRounds(source, own),
                     vertx.setPeriodic(ROUND_MS, due -> commands.round()));
             onImage(own.image()); // one may have come that did not matter yet
@@ -156,7 +174,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         Map<String, String> arguments = CommandConfigsApi.arguments(command);
         return this.<IncrementalAlterConfigsResponseData>atController(
                         request, COMMAND_VERSION, isFromNode, () -> commands.run(
-                                        command.resourceName(), arguments, request.validateOnly())
+                                        MirrorCommand.parse(command.resourceName(), arguments, request.validateOnly()))
                                 .map(report -> CommandConfigsApi.reported(
                                         request, new Outcome(Errors.NONE, String.join("\n", report)))))
                 .otherwise(failure -> CommandConfigsApi.reported(request, refusal(failure)));
@@ -191,6 +209,8 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         }
         return Outcome.refused(
                 failure instanceof NotControllerException ? Errors.NOT_CONTROLLER : Errors.INVALID_REQUEST,
-                MirrorException.reason(failure));
+                failure instanceof MirrorException
+                        ? MirrorException.reason(failure, 2 * MirrorNotes.MAX_CHARACTERS)
+                        : MirrorException.reason(failure));
     }
 }

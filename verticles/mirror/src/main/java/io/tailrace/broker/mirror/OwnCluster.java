@@ -17,11 +17,13 @@ import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
@@ -30,6 +32,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /** This cluster, as the mirror on one of its nodes reaches it. */
 public final class OwnCluster implements MirrorSide {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
+
+    /** Keeps a request far below the size limit of a metadata entry. */
+    private static final int MARKS_PER_REQUEST = 1_000;
 
     private final NodeProperties node;
     private final MetadataView metadata;
@@ -137,18 +142,65 @@ public final class OwnCluster implements MirrorSide {
         return coordinators.find(Topic.TRANSACTION_STATE_TOPIC_NAME);
     }
 
+    MirrorMarks marks() {
+        return new MirrorMarks(image());
+    }
+
+    /** Stores the marks that differ from the image. The value {@link MirrorMarks#NONE} removes one. */
+    Future<Void> mark(Map<String, String> marks) {
+        MirrorMarks stored = marks();
+        List<Map.Entry<String, String>> changes = marks.entrySet().stream()
+                .filter(it -> !it.getValue().equals(stored.get(it.getKey())))
+                .toList();
+        Future<Void> done =
+                changes.isEmpty() || isController() ? Future.succeededFuture() : checkControllerStoresMarks();
+        for (int from = 0; from < changes.size(); from += MARKS_PER_REQUEST) {
+            Map<String, String> set = new TreeMap<>();
+            List<String> removed = new ArrayList<>();
+            for (var it : changes.subList(from, Math.min(changes.size(), from + MARKS_PER_REQUEST))) {
+                if (it.getValue().equals(MirrorMarks.NONE)) {
+                    removed.add(it.getKey());
+                } else {
+                    set.put(it.getKey(), it.getValue());
+                }
+            }
+            done = done.compose(before -> change(new MirrorChange.Mark(set, removed)));
+        }
+        return done;
+    }
+
+    /**
+     * Fails if the controller runs a release that cannot decode {@link MirrorChange.Mark}, and would not respond to it. The check is for level 0, which does
+     * not depend on the other nodes: marks must be stored while some are down, and earlier releases can replay them.
+     */
+    private Future<Void> checkControllerStoresMarks() {
+        var update = new ControllerRequest.FeatureUpdate(
+                MirrorState.MARKS_FEATURE, (short) 0, ControllerRequest.Downgrade.NOT_ALLOWED);
+        return controller
+                .submit(new ControllerRequest.UpdateFeatures(List.of(update), true), CONTROLLER_TIMEOUT_MS)
+                .compose(reply -> reply instanceof ControllerReply.FeaturesUpdated it
+                                && !it.outcome().isOk()
+                        ? Future.failedFuture(
+                                new MirrorException("The controller runs an earlier release; upgrade it."))
+                        : requireAccepted(reply));
+    }
+
     Future<Void> change(MirrorChange change) {
         return change(new ControllerRequest.ChangeMirror(change));
     }
 
     /** Fails if the controller rejects the request or a part of it. */
     Future<Void> change(ControllerRequest request) {
-        return controller.submit(request, CONTROLLER_TIMEOUT_MS).compose(reply -> outcomes(reply)
+        return controller.submit(request, CONTROLLER_TIMEOUT_MS).compose(OwnCluster::requireAccepted);
+    }
+
+    private static Future<Void> requireAccepted(ControllerReply reply) {
+        return outcomes(reply)
                 .filter(outcome -> !outcome.isOk())
                 .findFirst()
                 .map(outcome -> Future.<Void>failedFuture(new MirrorException(
                         outcome.message().isEmpty() ? outcome.error().message() : outcome.message())))
-                .orElseGet(Future::succeededFuture));
+                .orElseGet(Future::succeededFuture);
     }
 
     private static Stream<Outcome> outcomes(ControllerReply reply) {

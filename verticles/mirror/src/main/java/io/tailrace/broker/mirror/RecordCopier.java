@@ -25,15 +25,21 @@ import org.slf4j.LoggerFactory;
  * Copies the records of the mirrored partitions that this node leads. Followers get them as they get any others.
  *
  * <p>A partition is first <em>located</em>: the source names its leader, and the shard the log's end. A {@link SourceFetcher} then copies it until any error
- * sends it back to be located again. So the logs are the only state, and a new leader continues where its log ends.
+ * sends it back to be located again. A new leader continues where its log ends, unless the metadata has a {@link Halt} for the partition.
  */
 final class RecordCopier {
     private static final Logger LOG = LoggerFactory.getLogger(RecordCopier.class);
     private static final long SHORT_PAUSE_MS = 50;
     private static final long LONG_PAUSE_MS = 1_000;
 
+    /** Each failure to store a mark is logged, and it lasts as long as the controller runs an earlier release. */
+    private static final long STORE_BACKOFF_MS = 5_000;
+
     /** Elections on either side take less. */
     private static final long WORTH_A_WARNING_MS = 5_000;
+
+    /** Limits the log lines of one check. The status has all problems. */
+    private static final int MAX_WARNINGS = 10;
 
     /** So that few elections at the source need a change here. */
     private static final int EPOCHS_AHEAD = 100;
@@ -47,8 +53,9 @@ final class RecordCopier {
     private final Set<Integer> fetching = new HashSet<>();
     private Map<PartitionKey, CopiedPartition> partitions = Map.of();
     private boolean isLocating;
+    private boolean isStoring;
     private boolean isClosed;
-    private String warned = "";
+    private Map<String, String> warned = Map.of();
 
     RecordCopier(Vertx vertx, Bus bus, SourceCluster source, OwnCluster own, MirrorMeters meters) {
         this.vertx = vertx;
@@ -59,25 +66,27 @@ final class RecordCopier {
     }
 
     void onImage() {
+        MirrorMarks marks = own.marks();
         Map<PartitionKey, CopiedPartition> led = new LinkedHashMap<>();
         for (TopicImage topic : own.following()) {
             for (PartitionImage it : topic.partitions()) {
                 if (it.leader() == own.nodeId()) {
                     PartitionKey key = PartitionKey.of(topic, it.index());
                     CopiedPartition known = partitions.get(key);
-                    led.put(
-                            key,
-                            known != null && known.leaderEpoch == it.leaderEpoch()
-                                    ? known
-                                    : new CopiedPartition(
-                                            topic,
-                                            it.index(),
-                                            it.leaderEpoch(),
-                                            known == null ? source.settings().emptyAtMs() : known.completeAtMs));
+                    CopiedPartition current = known == null
+                            ? new CopiedPartition(
+                                    topic,
+                                    it.index(),
+                                    it.leaderEpoch(),
+                                    source.settings().emptyAtMs())
+                            : known.leaderEpoch == it.leaderEpoch() ? known : known.inEpoch(it.leaderEpoch());
+                    current.onMark(marks.halt(topic.id(), it.index()));
+                    led.put(key, current);
                 }
             }
         }
         partitions = led;
+        warn();
         proceed();
     }
 
@@ -97,7 +106,7 @@ final class RecordCopier {
         partitions.values().stream()
                 .filter(it -> it.hasFailedFor(forMs))
                 .forEach(it ->
-                        byTopic.merge(it.key.topic(), it.problem, (first, next) -> it.missesTombstones ? next : first));
+                        byTopic.merge(it.key.topic(), it.problem(), (first, next) -> it.isHalted() ? next : first));
         return byTopic;
     }
 
@@ -107,6 +116,7 @@ final class RecordCopier {
             return;
         }
         meters.show(partitions.values());
+        storeMarks();
         partitions.values().stream()
                 .filter(it -> it.isLocated && !fetching.contains(it.sourceLeader.node()))
                 .collect(Collectors.groupingBy(it -> it.sourceLeader.node()))
@@ -125,9 +135,36 @@ final class RecordCopier {
         }
     }
 
+    /** Stores halts, and repeats that until the image has them. */
+    private void storeMarks() {
+        if (isStoring) {
+            return;
+        }
+        Map<String, String> marks = new HashMap<>();
+        for (CopiedPartition it : partitions.values()) {
+            String value = it.markToStore();
+            if (value != null) {
+                marks.put(MirrorMarks.haltKey(it.key.topicId(), it.key.partition()), value);
+            }
+        }
+        if (!marks.isEmpty()) {
+            isStoring = true;
+            warn();
+            own.mark(marks)
+                    .onFailure(failure -> LOG.warn(
+                            "the mirror cannot store the state of its partitions, and retries: {}",
+                            MirrorException.reason(failure)))
+                    .transform(stored -> vertx.timer(stored.succeeded() ? SHORT_PAUSE_MS : STORE_BACKOFF_MS))
+                    .onComplete(paused -> {
+                        isStoring = false;
+                        proceed();
+                    });
+        }
+    }
+
     private List<CopiedPartition> unlocated() {
         return partitions.values().stream()
-                .filter(it -> !it.isLocated && !it.isFetched)
+                .filter(it -> !it.isLocated && !it.isFetched && !it.isHalted())
                 .toList();
     }
 
@@ -203,10 +240,14 @@ final class RecordCopier {
 
     private void warn() {
         Map<String, String> problems = problems(WORTH_A_WARNING_MS);
-        String first = problems.values().stream().findFirst().orElse("");
-        if (!first.equals(warned) && !first.isEmpty()) {
-            LOG.warn("the mirror cannot copy {}: {}", MirrorSteps.some(problems.keySet()), first);
-        }
-        warned = first;
+        problems.entrySet().stream()
+                .filter(it -> !it.getValue().equals(warned.get(it.getKey())))
+                .collect(Collectors.groupingBy(
+                        Map.Entry::getValue, Collectors.mapping(Map.Entry::getKey, Collectors.toList())))
+                .entrySet()
+                .stream()
+                .limit(MAX_WARNINGS)
+                .forEach(it -> LOG.warn("the mirror cannot copy {}: {}", MirrorSteps.some(it.getValue()), it.getKey()));
+        warned = problems;
     }
 }

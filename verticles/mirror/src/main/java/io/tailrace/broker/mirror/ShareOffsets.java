@@ -7,10 +7,14 @@ import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData.DeleteShareGroupOffsetsRequestTopic;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
@@ -56,6 +60,19 @@ final class ShareOffsets {
                                         .setStartOffset(it.committedOffset()))
                                 .toList())));
         return request;
+    }
+
+    static DeleteShareGroupOffsetsRequestData delete(OffsetDeleteRequestData delete) {
+        return new DeleteShareGroupOffsetsRequestData()
+                .setGroupId(delete.groupId())
+                .setTopics(delete.topics().stream()
+                        .map(topic -> new DeleteShareGroupOffsetsRequestTopic().setTopicName(topic.name()))
+                        .toList());
+    }
+
+    static Stream<Short> errors(DeleteShareGroupOffsetsResponseData response) {
+        return Stream.concat(
+                Stream.of(response.errorCode()), response.responses().stream().map(it -> it.errorCode()));
     }
 
     static Stream<Short> errors(AlterShareGroupOffsetsResponseData response) {

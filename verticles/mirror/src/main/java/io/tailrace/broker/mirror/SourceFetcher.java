@@ -3,10 +3,12 @@ package io.tailrace.broker.mirror;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.ShardSplit;
+import io.tailrace.cluster.bus.AlignMirrored.BatchIdentity;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.ProducerIdRanges;
 import io.tailrace.log.epoch.EpochEnd;
+import io.tailrace.protocol.record.RecordBatchView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -93,7 +95,7 @@ final class SourceFetcher {
                     .add(new FetchPartition()
                             .setPartition(it.key.partition())
                             .setCurrentLeaderEpoch(it.sourceLeader.epoch())
-                            .setFetchOffset(it.fetchOffset())
+                            .setFetchOffset(it.beginFetch())
                             .setLastFetchedEpoch(comparesEpochs && it.comparesEpoch ? it.lastEpoch : -1)
                             .setPartitionMaxBytes(maxBytes));
         }
@@ -126,7 +128,12 @@ final class SourceFetcher {
         for (CopiedPartition it : partitions) {
             PartitionData data = found.getOrDefault(
                     List.of(it.sourceId, it.key.partition()), found.get(List.of(it.key.topic(), it.key.partition())));
-            if (data != null && isServed(it, data)) {
+            if (data == null || !isServed(it, data)) {
+                continue;
+            }
+            if (it.unverifiedBatch != null) {
+                verify(it, it.unverifiedBatch, data);
+            } else {
                 served.put(it, data);
                 if (data.records() instanceof MemoryRecords records && records.sizeInBytes() > 0) {
                     prepared.add(prepare(it, records)
@@ -143,12 +150,8 @@ final class SourceFetcher {
                 .onSuccess(raised -> served.keySet().forEach(it -> checkTombstones(it, batches.get(it))))
                 .compose(raised -> followStarts(served, batches))
                 .compose(aligned -> append(batches))
-                .onSuccess(appended -> served.keySet().stream()
-                        .filter(it -> it.isLocated)
-                        .forEach(it -> {
-                            it.problem = "";
-                            it.completeAtMs = it.lag() == 0 ? sentAtMs : it.completeAtMs;
-                        }))
+                .onSuccess(appended ->
+                        served.keySet().stream().filter(it -> it.isLocated).forEach(it -> it.succeeded(sentAtMs)))
                 .mapEmpty();
     }
 
@@ -158,13 +161,40 @@ final class SourceFetcher {
             partition.isOutOfRange = error == Errors.OFFSET_OUT_OF_RANGE;
             partition.fail("The source rejects the fetch: " + error.message());
         } else if (data.divergingEpoch().endOffset() >= 0) {
-            partition.diverging = new EpochEnd(
-                    data.divergingEpoch().epoch(), data.divergingEpoch().endOffset());
-            partition.fail("The source has lost records that were copied.");
+            partition.sourceDiverges(new EpochEnd(
+                    data.divergingEpoch().epoch(), data.divergingEpoch().endOffset()));
         } else {
             partition.sourceEnd = data.highWatermark();
         }
         return partition.isLocated;
+    }
+
+    /**
+     * Compares the log's last batch with the source's. A source that has lost a partition and got new records may have the same epochs and offsets again. The
+     * records of the response are dropped, and the next round fetches them again.
+     */
+    private void verify(CopiedPartition partition, BatchIdentity ours, PartitionData data) {
+        if (!partition.isVerifying
+                || !(data.records() instanceof MemoryRecords records)
+                || !records.batches().iterator().hasNext()) {
+            return;
+        }
+        partition.servedAt = rounds;
+        if (SourceBatches.hasOldFormat(records)) {
+            partition.unverifiedBatch = null;
+            return;
+        }
+        RecordBatchView theirs = new RecordBatchView().at(records.buffer().slice(), 0);
+        boolean isCompactedAway = theirs.baseOffset() >= partition.endOffset;
+        if (isCompactedAway || ours.matches(BatchIdentity.of(theirs))) {
+            partition.unverifiedBatch = null;
+            return;
+        }
+        // If the source has accepted the log's last epoch, a newer one can only begin at the last offset.
+        boolean isOnlyLastBatch =
+                comparesEpochs && partition.comparesEpoch && theirs.partitionLeaderEpoch() > partition.lastEpoch;
+        long commonStart = Math.min(partition.startOffset, Math.max(0, data.logStartOffset()));
+        partition.sourceDiverges(new EpochEnd(-1, isOnlyLastBatch ? ours.baseOffset() : commonStart));
     }
 
     private Future<Optional<SourceBatches>> prepare(CopiedPartition partition, MemoryRecords records) {
@@ -188,8 +218,7 @@ final class SourceFetcher {
             if (settings.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
                             .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
                     && System.currentTimeMillis() - partition.completeAtMs >= keptMs) {
-                partition.missesTombstones = true;
-                partition.fail(CopiedPartition.MISSED_TOMBSTONES);
+                partition.halt(Halt.MISSED_TOMBSTONES);
             }
         }
     }

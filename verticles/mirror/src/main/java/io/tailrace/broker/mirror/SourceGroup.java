@@ -3,14 +3,18 @@ package io.tailrace.broker.mirror;
 
 import io.vertx.core.Future;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -34,45 +38,91 @@ record SourceGroup(
     /** The last version that asks for one group. */
     static final int OFFSET_FETCH_VERSION = 7;
 
+    /** The last version that asks for one key. */
+    private static final int FIND_COORDINATOR_VERSION = 3;
+
+    private static final Set<String> WITHOUT_MEMBERS = Set.of("", "Empty", "Dead");
+
+    /** Identifies a group. The two kinds keep their offsets in different places. */
+    record Key(String id, boolean isShare) {}
+
+    Key key() {
+        return new Key(id, isShare);
+    }
+
     boolean hasOffsets() {
         return !offsets.isEmpty();
     }
 
     /**
-     * All groups with members, or with offsets in these topics. Fails unless every coordinator has listed its groups.
+     * Returns all groups with members or with offsets in these topics, and the expected ones. Fails unless every coordinator has listed its groups.
      *
+     * @param expected groups that had offsets earlier. One that is not listed may be hidden or between coordinators, so it is asked for by name
      * @param stable whether to fail while a transaction has offsets that it may yet commit
      */
     static Future<List<SourceGroup>> read(
-            SourceCluster source, SourceTopics topics, Set<String> names, boolean stable, MirrorNotes notes) {
+            SourceCluster source,
+            SourceTopics topics,
+            Set<String> names,
+            Set<Key> expected,
+            boolean stable,
+            MirrorNotes notes) {
         boolean lacksCoordinator = Stream.ofNullable(topics.byName().get(Topic.GROUP_METADATA_TOPIC_NAME))
                 .flatMap(topic -> topic.partitions().stream())
                 .anyMatch(partition -> partition.leaderId() < 0);
         if (lacksCoordinator) {
             return Future.failedFuture(MirrorException.passing("Some groups of the source have no coordinator."));
         }
-        return MirrorSteps.each(topics.brokers(), broker -> source.<ListGroupsResponseData>ask(
-                                broker, new ListGroupsRequestData(), 5)
-                        .compose(listed -> {
-                            MirrorException.check("ListGroups at the source", listed.errorCode(), null);
-                            return MirrorSteps.each(
-                                    listed.groups(), group -> read(source, broker, group, names, stable, notes));
-                        }))
-                .map(all -> all.stream()
-                        .flatMap(List::stream)
-                        .filter(it -> it.hasMembers() || it.hasOffsets())
-                        .toList());
+        Set<Key> unlisted = new HashSet<>(expected);
+        Future<List<List<Optional<SourceGroup>>>> listed = MirrorSteps.each(
+                topics.brokers(), broker -> source.<ListGroupsResponseData>ask(broker, new ListGroupsRequestData(), 5)
+                        .compose(response -> {
+                            MirrorException.check("ListGroups at the source", response.errorCode(), null);
+                            return MirrorSteps.each(response.groups(), group -> {
+                                unlisted.remove(keyOf(group));
+                                boolean hasMembers = !WITHOUT_MEMBERS.contains(group.groupState());
+                                return read(source, broker, keyOf(group), hasMembers, names, stable, notes);
+                            });
+                        }));
+        return listed.compose(all -> MirrorSteps.each(unlisted, key -> find(source, key, names, stable, notes))
+                .map(found -> Stream.concat(all.stream().flatMap(List::stream), found.stream())
+                        .flatMap(Optional::stream)
+                        .filter(it -> it.hasMembers() || it.hasOffsets() || expected.contains(it.key()))
+                        .toList()));
     }
 
-    private static Future<SourceGroup> read(
-            SourceCluster source, int broker, ListedGroup group, Set<String> names, boolean stable, MirrorNotes notes) {
-        String id = group.groupId();
-        boolean isShare =
-                group.protocolType().equals("share") || group.groupType().equalsIgnoreCase("share");
-        boolean hasMembers = !List.of("", "Empty", "Dead").contains(group.groupState());
+    private static Key keyOf(ListedGroup group) {
+        return new Key(
+                group.groupId(),
+                group.protocolType().equals("share") || group.groupType().equalsIgnoreCase("share"));
+    }
+
+    private static Future<Optional<SourceGroup>> find(
+            SourceCluster source, Key key, Set<String> names, boolean stable, MirrorNotes notes) {
+        return source.<FindCoordinatorResponseData>askAny(
+                        new FindCoordinatorRequestData().setKey(key.id()), FIND_COORDINATOR_VERSION)
+                .compose(found -> {
+                    if (isDenied(key, found.errorCode(), notes)) {
+                        return Future.succeededFuture(Optional.empty());
+                    }
+                    MirrorException.check("Group " + key.id(), found.errorCode(), null);
+                    return read(source, found.nodeId(), key, false, names, stable, notes);
+                });
+    }
+
+    /** Returns empty if the login may not describe the group. */
+    private static Future<Optional<SourceGroup>> read(
+            SourceCluster source,
+            int broker,
+            Key key,
+            boolean hasMembers,
+            Set<String> names,
+            boolean stable,
+            MirrorNotes notes) {
+        String id = key.id();
         OffsetFetchRequestData request =
                 new OffsetFetchRequestData().setGroupId(id).setTopics(null).setRequireStable(stable);
-        Future<OffsetFetchResponseData> fetched = isShare
+        Future<OffsetFetchResponseData> fetched = key.isShare()
                 ? source.<DescribeShareGroupOffsetsResponseData>ask(
                                 broker, ShareOffsets.describe(id), ShareOffsets.VERSION)
                         .map(ShareOffsets::asCommitted)
@@ -81,21 +131,30 @@ record SourceGroup(
                                 ? source.ask(broker, request.setRequireStable(false), OFFSET_FETCH_VERSION)
                                 : Future.failedFuture(failure));
         return fetched.map(response -> {
-            boolean isDenied = response.errorCode() == Errors.GROUP_AUTHORIZATION_FAILED.code();
-            if (isDenied) {
-                notes.add("Groups are not copied, because the login lacks DESCRIBE on them", id);
+            if (isDenied(key, response.errorCode(), notes)) {
+                return Optional.empty();
             }
             List<String> topics =
                     response.topics().stream().map(it -> it.name()).toList();
-            return new SourceGroup(
-                    id, broker, isShare, hasMembers, topics, isDenied ? Map.of() : offsets(id, response, names));
+            return Optional.of(
+                    new SourceGroup(id, broker, key.isShare(), hasMembers, topics, offsets(id, response, names)));
         });
+    }
+
+    private static boolean isDenied(Key group, short errorCode, MirrorNotes notes) {
+        boolean isDenied = errorCode == Errors.GROUP_AUTHORIZATION_FAILED.code();
+        if (isDenied) {
+            notes.addProblem("Groups are not copied, because the login lacks DESCRIBE on them", group.id());
+        }
+        return isDenied;
     }
 
     /** The committed offsets in these topics; throws if the response has an error. */
     static Map<TopicPartition, OffsetFetchResponsePartition> offsets(
             String group, OffsetFetchResponseData response, Set<String> names) {
-        MirrorException.check("Group " + group, response.errorCode(), null);
+        if (response.errorCode() != Errors.GROUP_ID_NOT_FOUND.code()) {
+            MirrorException.check("Group " + group, response.errorCode(), null);
+        }
         Map<TopicPartition, OffsetFetchResponsePartition> offsets = new HashMap<>();
         response.topics().stream().filter(topic -> names.contains(topic.name())).forEach(topic -> topic.partitions()
                 .forEach(it -> {

@@ -28,28 +28,52 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
     /** The settings of as many topics take some hundred KB. */
     private static final int TOPICS_PER_REQUEST = 200;
 
-    /** Adds a note about all that it leaves out. */
+    /** Returns the chosen topics of the source that have no copy here. */
+    List<String> uncopied(SourceTopics topics) {
+        Predicate<String> isChosen = source.settings().topics();
+        return topics.byName().values().stream()
+                .filter(it -> !isInternal(it) && isChosen.test(it.name()))
+                .filter(it -> own.image()
+                        .topic(it.name())
+                        .flatMap(MirrorState::of)
+                        .filter(state -> state.source().equals(topics.identity(it)))
+                        .isEmpty())
+                .map(MetadataResponseTopic::name)
+                .toList();
+    }
+
+    private static boolean isInternal(MetadataResponseTopic topic) {
+        return topic.isInternal() || Topic.isInternal(topic.name());
+    }
+
+    /** Adds a problem for each chosen topic that it cannot copy. */
     Future<?> run(SourceTopics topics, MirrorNotes notes) {
         Predicate<String> isChosen = source.settings().topics();
+        Predicate<String> matches = source.settings().patterns();
         List<MetadataResponseTopic> copied = new ArrayList<>();
         for (MetadataResponseTopic topic : topics.byName().values()) {
-            TopicImage here = own.image().topics().get(topic.name());
-            Optional<MirrorState> state = Optional.ofNullable(here).flatMap(MirrorState::of);
-            if (topic.isInternal()
-                    || Topic.isInternal(topic.name())
-                    || (state.isEmpty() && !isChosen.test(topic.name()))) {
+            if (isInternal(topic)) {
                 continue;
             }
-            if (here != null && state.isEmpty()) {
-                notes.add("Topics are not copied, because this cluster has others of their names", topic.name());
+            TopicImage here = own.image().topics().get(topic.name());
+            MirrorState state = here == null
+                    ? null
+                    : MirrorState.of(here).filter(it -> !it.isRestore()).orElse(null);
+            boolean isFollowing = state != null && state.switchedAt() == MirrorState.FOLLOWING;
+            boolean isCopy = state != null && state.source().equals(topics.identity(topic));
+            if (!isFollowing && !isChosen.test(topic.name())) {
+                if (state == null && matches.test(topic.name())) {
+                    notes.add("Topics that begin with __ are copied only if --topics names them", topic.name());
+                }
             } else if (topic.errorCode() != 0) {
-                notes.add(
+                notes.addProblem(
                         "Topics are not copied ("
                                 + Errors.forCode(topic.errorCode()).message() + ")",
                         topic.name());
-            } else if (here == null
-                    || state.get().equals(new MirrorState(topics.identity(topic), MirrorState.FOLLOWING))) {
+            } else if (here == null || (isFollowing && isCopy)) {
                 copied.add(topic);
+            } else if (!isFollowing && !isCopy) {
+                notes.addProblem("Topics are not copied, because this cluster has others of their names", topic.name());
             }
         }
         Future<?> done = Future.succeededFuture();
@@ -72,7 +96,7 @@ record TopicCopy(SourceCluster source, OwnCluster own) {
         return source.<DescribeConfigsResponseData>askAny(request, 4)
                 .compose(response -> MirrorSteps.each(response.results(), described -> Future.succeededFuture()
                         .compose(now -> copy(described, topics, defaults, notes))
-                        .onFailure(failure -> notes.add(
+                        .onFailure(failure -> notes.addProblem(
                                 "Topics or their settings are not copied (" + MirrorException.reason(failure) + ")",
                                 described.resourceName()))
                         .otherwiseEmpty()));

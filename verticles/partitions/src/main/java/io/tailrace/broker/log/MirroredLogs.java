@@ -6,10 +6,12 @@ import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.replication.LeaderEvent;
+import io.tailrace.log.LogRead;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.epoch.EpochEnd;
 import io.tailrace.protocol.record.RecordBatchView;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
@@ -117,10 +119,32 @@ final class MirroredLogs {
             leaders.step(partition, new LeaderEvent.Synced<>(log.durableEndOffset()), nowMs);
             leaders.onLogChanged(partition, nowMs);
         }
-        return new AlignMirrored.Result(Errors.NONE, log.logStartOffset(), log.logEndOffset(), log.latestEpoch());
+        return new AlignMirrored.Result(
+                Errors.NONE,
+                log.logStartOffset(),
+                log.logEndOffset(),
+                log.latestEpoch(),
+                part.sourceStart() < 0 ? lastBatch(log) : null);
     }
 
-    /** As a follower does it (KIP-279). */
+    private static AlignMirrored.@Nullable BatchIdentity lastBatch(PartitionLog log) {
+        long end = log.logEndOffset();
+        if (!(log.read(end - 1, 1, end, true) instanceof LogRead.Records found)) {
+            return null;
+        }
+        try {
+            if (found.isEmpty()) {
+                return null;
+            }
+            ByteBuffer bytes = ByteBuffer.allocate(found.sizeBytes());
+            found.slices().forEach(slice -> slice.copyTo(bytes));
+            return AlignMirrored.BatchIdentity.of(new RecordBatchView().at(bytes.flip(), 0));
+        } finally {
+            found.release();
+        }
+    }
+
+    /** Truncates as a follower does (KIP-279). The mirror asks for it only if the log is empty or the operator has agreed. */
     private static void truncate(PartitionLog log, EpochEnd source) {
         EpochEnd ours = log.epochEnd(source.epoch());
         long offset = ours.isDefined() ? Math.min(ours.endOffset(), source.endOffset()) : source.endOffset();

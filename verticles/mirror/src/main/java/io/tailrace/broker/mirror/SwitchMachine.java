@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Decides the steps of one switch, in which the copies of some topics become the originals. It does no I/O and reads no clock; {@link MirrorSwitch} runs the step
+ * of each state and returns its result as an event.
+ *
+ * <p>Kafka has no read-only mode, so the operator cuts the clients off, and the switch checks that nothing moves. The machine's state is not stored. Every step
+ * before {@link State#COMMITTING} can be repeated and leaves the topics following, so the operator runs the command again after a crash.
+ */
+final class SwitchMachine {
+    /** The states in their order. Each names the event that ends it. */
+    enum State {
+        /** Copies topics, rules and quotas, and selects the topics: {@link Event.Surveyed}. */
+        SURVEYING,
+        /** Reads the source's ends and groups: {@link Event.Sampled}. */
+        SAMPLING,
+        /** Reads them again after the quiet time: {@link Event.Sampled}. */
+        RESAMPLING,
+        /** Ends a dry run. Reads the ends of the copies: {@link Event.Ends}. */
+        ESTIMATING,
+        /** Has the source abort its open transactions: {@link Event.Done} when none is left. */
+        ABORTING_AT_SOURCE,
+        /** Reads the source's final ends: {@link Event.SourceEnds}. */
+        READING_ENDS,
+        /** Reads the stable ends of the copies, which all replicas in sync have: {@link Event.Ends}. */
+        AWAITING_COPIES,
+        /** Copies the final offsets of groups: {@link Event.GroupsCopied}. */
+        COPYING_GROUPS,
+        /** Reads the source once more: {@link Event.Verified}. */
+        VERIFYING,
+        /** Begins a forced switch. Reads the ends of the copies: {@link Event.Ends}. */
+        READING_COPIES,
+        /** Stores that transactions must be aborted here, so that a crash does not hide them: {@link Event.Done}. */
+        MARKING,
+        /** Changes the metadata, after which the topics accept writes: {@link Event.Done}. */
+        COMMITTING,
+        /** Asks the leaders whether they have begun their new epochs: {@link Event.Done}. */
+        AWAITING_LEADERS,
+        /** Copies the members of groups: {@link Event.Done}. */
+        COPYING_MEMBERS,
+        /** Aborts the source's open transactions in marked topics, and removes the marks: {@link Event.Done}. */
+        ABORTING_HERE
+    }
+
+    /** The result of a step. Obstacles are sentences about data that the switch would leave behind. */
+    sealed interface Event {
+        /** @param awaitsAbort whether an earlier forced switch has left a mark */
+        record Surveyed(Set<String> topics, List<String> obstacles, boolean awaitsAbort) implements Event {}
+
+        /** @param groups the committed offsets of each group that has some */
+        record Sampled(
+                Map<TopicPartition, Long> ends, Map<String, Map<TopicPartition, Long>> groups, List<String> obstacles)
+                implements Event {}
+
+        record SourceEnds(Map<TopicPartition, Long> ends, Map<TopicPartition, Long> stableEnds) implements Event {}
+
+        record Ends(Map<TopicPartition, Long> ends) implements Event {}
+
+        record GroupsCopied(long count, List<String> obstacles) implements Event {}
+
+        /** @param epoch the source's highest leader epoch */
+        record Verified(Map<TopicPartition, Long> ends, int epoch, List<String> obstacles) implements Event {}
+
+        record Done() implements Event {}
+
+        /** Can end any step. */
+        record Failed(String reason, boolean isRetriable) implements Event {}
+    }
+
+    sealed interface Effect {
+        record Run(State state, long delayMs) implements Effect {}
+
+        record Succeed(List<String> report) implements Effect {}
+
+        record Fail(String reason) implements Effect {}
+    }
+
+    private static final long RETRY_BACKOFF_MS = 25;
+
+    /** The time for the steps that follow the change of the metadata. */
+    private static final long TAKE_OVER_TIMEOUT_MS = 5_000;
+
+    private final MirrorCommand.Switch command;
+    private final Set<String> obstacles = new LinkedHashSet<>();
+    private final List<String> warnings = new ArrayList<>();
+    private State state = State.SURVEYING;
+    private long deadlineMs;
+    private Set<String> topics = Set.of();
+    private boolean awaitsAbort;
+    private Event.Sampled sample = new Event.Sampled(Map.of(), Map.of(), List.of());
+    private Map<TopicPartition, Long> ends = Map.of();
+    private int sourceEpoch = -1;
+    private long groupCount;
+
+    /** @param deadlineMs no topic is switched later, because the command does not wait any longer */
+    SwitchMachine(MirrorCommand.Switch command, long deadlineMs) {
+        this.command = command;
+        this.deadlineMs = deadlineMs;
+    }
+
+    Effect start() {
+        return enter(State.SURVEYING);
+    }
+
+    /** Returns the offsets at which the partitions are switched. They are known from {@link State#AWAITING_COPIES} or {@link State#MARKING} on. */
+    Map<TopicPartition, Long> ends() {
+        return ends;
+    }
+
+    /** Returns the source's highest leader epoch; -1 in a forced switch. */
+    int sourceEpoch() {
+        return sourceEpoch;
+    }
+
+    Effect on(Event event, long nowMs) {
+        if (event instanceof Event.Failed failed) {
+            return onFailure(failed, nowMs);
+        }
+        return switch (state) {
+            case SURVEYING -> onSurvey((Event.Surveyed) event);
+            case SAMPLING -> {
+                sample = (Event.Sampled) event;
+                state = State.RESAMPLING;
+                yield new Effect.Run(state, command.quietMs());
+            }
+            case RESAMPLING -> onSecondSample((Event.Sampled) event);
+            case ESTIMATING -> estimate(((Event.Ends) event).ends());
+            case ABORTING_AT_SOURCE -> enter(State.READING_ENDS);
+            case READING_ENDS -> onSourceEnds((Event.SourceEnds) event, nowMs);
+            case AWAITING_COPIES ->
+                await(
+                        differing(ends, ((Event.Ends) event).ends()),
+                        "The copies are not complete; see tailrace mirror status",
+                        State.COPYING_GROUPS,
+                        nowMs);
+            case COPYING_GROUPS -> onGroupsCopied((Event.GroupsCopied) event);
+            case VERIFYING -> onVerified((Event.Verified) event, nowMs);
+            case READING_COPIES -> {
+                ends = ((Event.Ends) event).ends();
+                yield enter(State.MARKING);
+            }
+            case MARKING -> commit(nowMs);
+            case COMMITTING -> {
+                deadlineMs = nowMs + TAKE_OVER_TIMEOUT_MS;
+                yield enter(command.isForced() ? State.ABORTING_HERE : State.AWAITING_LEADERS);
+            }
+            case AWAITING_LEADERS -> enter(State.COPYING_MEMBERS);
+            case COPYING_MEMBERS -> awaitsAbort ? enter(State.ABORTING_HERE) : succeed();
+            case ABORTING_HERE -> succeed();
+        };
+    }
+
+    private Effect onSurvey(Event.Surveyed survey) {
+        topics = survey.topics();
+        awaitsAbort = survey.awaitsAbort();
+        (command.isForced() ? warnings : obstacles).addAll(survey.obstacles());
+        if (topics.isEmpty()) {
+            if (command.isDryRun()) {
+                return succeed();
+            }
+            return awaitsAbort && obstacles.isEmpty() ? enter(State.ABORTING_HERE) : unlessObstructed(succeed());
+        }
+        if (command.isForced()) {
+            return command.isDryRun()
+                    ? report("The switch would take over " + subject()
+                            + " as far as they are copied, and abort their open transactions.")
+                    : enter(State.READING_COPIES);
+        }
+        return enter(State.SAMPLING);
+    }
+
+    private Effect onSecondSample(Event.Sampled second) {
+        obstacles.addAll(second.obstacles());
+        requireSameEnds(second.ends(), sample.ends());
+        List<String> committing = second.groups().entrySet().stream()
+                .filter(it -> !it.getValue().equals(sample.groups().get(it.getKey())))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (!committing.isEmpty()) {
+            obstacles.add("Groups still commit at the source; stop them first: " + MirrorSteps.some(committing) + ".");
+        }
+        sample = second;
+        return command.isDryRun() ? enter(State.ESTIMATING) : unlessObstructed(enter(State.ABORTING_AT_SOURCE));
+    }
+
+    private Effect estimate(Map<TopicPartition, Long> here) {
+        long lag = sample.ends().entrySet().stream()
+                .mapToLong(it -> Math.max(0, it.getValue() - here.getOrDefault(it.getKey(), 0L)))
+                .sum();
+        return report("The switch would take over " + subject() + " with the offsets of "
+                + MirrorSteps.count(sample.groups().size(), "group") + ". Left to copy: "
+                + MirrorSteps.count(lag, "record") + ".");
+    }
+
+    private Effect onSourceEnds(Event.SourceEnds source, long nowMs) {
+        ends = source.ends();
+        return await(
+                differing(ends, source.stableEnds()),
+                "Transactions are open at the source, and the mirror cannot end them; wait until they time out",
+                State.AWAITING_COPIES,
+                nowMs);
+    }
+
+    private Effect onGroupsCopied(Event.GroupsCopied copied) {
+        groupCount = copied.count();
+        obstacles.addAll(copied.obstacles());
+        return unlessObstructed(enter(State.VERIFYING));
+    }
+
+    private Effect onVerified(Event.Verified source, long nowMs) {
+        sourceEpoch = source.epoch();
+        requireSameEnds(source.ends(), ends);
+        obstacles.addAll(source.obstacles());
+        return obstacles.isEmpty() ? commit(nowMs) : failWithObstacles();
+    }
+
+    private Effect commit(long nowMs) {
+        return nowMs > deadlineMs ? fail("The switch took too long; run it again.") : enter(State.COMMITTING);
+    }
+
+    private Effect onFailure(Event.Failed failed, long nowMs) {
+        boolean isRepeatable = state != State.COMMITTING && state != State.COPYING_MEMBERS;
+        if (failed.isRetriable() && isRepeatable && nowMs < deadlineMs) {
+            return new Effect.Run(state, RETRY_BACKOFF_MS);
+        }
+        String reason = failed.reason().endsWith(".") ? failed.reason() : failed.reason() + ".";
+        return switch (state) {
+            case COMMITTING -> fail(reason + " Some topics may be switched; run the switch again.");
+            case AWAITING_LEADERS -> {
+                warnings.add("Not all leaders have begun their new epoch yet: " + reason);
+                yield enter(State.COPYING_MEMBERS);
+            }
+            case COPYING_MEMBERS -> {
+                warnings.add("Not all members of groups are copied: " + reason);
+                yield on(new Event.Done(), nowMs);
+            }
+            case ABORTING_HERE ->
+                fail("The topics are switched, but the source's open transactions still block their consumers: "
+                        + reason + " Run the switch again.");
+            default -> fail(reason);
+        };
+    }
+
+    /** Enters the next state if no topic is waited for, and otherwise repeats this one until the deadline. */
+    private Effect await(Set<String> waiting, String sentence, State next, long nowMs) {
+        return waiting.isEmpty()
+                ? enter(next)
+                : onFailure(new Event.Failed(sentence + ": " + MirrorSteps.some(waiting), true), nowMs);
+    }
+
+    private void requireSameEnds(Map<TopicPartition, Long> later, Map<TopicPartition, Long> earlier) {
+        Set<String> written = differing(later, earlier);
+        if (!written.isEmpty()) {
+            obstacles.add("Producers still write at the source; stop them first: " + MirrorSteps.some(written) + ".");
+        }
+    }
+
+    /** Returns the topics in which {@code actual} lacks an offset of {@code expected}. */
+    private static Set<String> differing(Map<TopicPartition, Long> expected, Map<TopicPartition, Long> actual) {
+        return expected.entrySet().stream()
+                .filter(it -> !it.getValue().equals(actual.get(it.getKey())))
+                .map(it -> it.getKey().topic())
+                .collect(Collectors.toSet());
+    }
+
+    private Effect enter(State next) {
+        state = next;
+        return new Effect.Run(next, 0);
+    }
+
+    private Effect unlessObstructed(Effect next) {
+        return obstacles.isEmpty() ? next : failWithObstacles();
+    }
+
+    private Effect fail(String reason) {
+        obstacles.add(reason);
+        return failWithObstacles();
+    }
+
+    private Effect failWithObstacles() {
+        return new Effect.Fail(String.join(" ", obstacles));
+    }
+
+    private Effect succeed() {
+        if (topics.isEmpty()) {
+            return report("No topic is left to switch.");
+        }
+        return report(
+                command.isForced()
+                        ? "Switched " + subject()
+                                + " without the source. Records and offsets that were not copied are missing."
+                        : "Switched " + subject() + " with the offsets of " + MirrorSteps.count(groupCount, "group")
+                                + ". Producers can write here now.");
+    }
+
+    /** Only a dry run has a report in spite of obstacles. */
+    private Effect report(String headline) {
+        List<String> lines = new ArrayList<>(List.of(headline));
+        obstacles.forEach(it -> lines.add("It would fail now. " + it));
+        lines.addAll(warnings);
+        return new Effect.Succeed(lines);
+    }
+
+    private String subject() {
+        return MirrorSteps.count(topics.size(), "topic") + " (" + MirrorSteps.some(topics) + ")";
+    }
+}
