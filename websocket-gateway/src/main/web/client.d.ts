@@ -55,8 +55,25 @@ export interface Gap {
   reason: 'retention' | 'truncation' | 'replaced';
 }
 
+/** What a subscription with `from: { last }` has found. */
+export interface History {
+  /** True if records can be missing, as a partition was unavailable or the search ran out of time. */
+  partial: boolean;
+  /** The position at which a search finds older records; null if there are none. */
+  rest: number[][] | null;
+}
+
+export interface OlderRecords<T = any> {
+  /** The oldest first. */
+  records: JsonRecord<T>[];
+  /** True if another call can return more. */
+  more: boolean;
+  /** True if records can be missing, as a partition was unavailable. */
+  partial: boolean;
+}
+
 export type SubscriptionEvent =
-  | { type: 'open'; positions: { [partition: string]: { offset: number; token: string } } }
+  | { type: 'open'; positions: { [partition: string]: { offset: number; token: string } }; history?: History }
   | { type: 'state'; partition: number; state: 'catching-up' | 'live' | 'offline' }
   | { type: 'reconnecting' }
   | { type: 'assigned'; partition: number; offset: number }
@@ -107,8 +124,10 @@ export interface SubscribeOptions {
 export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<T>>, AsyncDisposable {
   /** The current position. Pass it to `from` as `{ tokens }` to resume there, even in another page or on another day. */
   readonly tokens: string[];
-  /** With `from: { last }`, once open: whether records can be missing, and the `rest` with which a search returns older ones. */
-  readonly history?: { partial: boolean; rest: number[][] | null };
+  /** Set with `from: { last }`, once the subscription is open. */
+  readonly history?: History;
+  /** Returns the records before those of `from: { last }` and of earlier calls: 50, or `limit` up to 1000. It needs `history`. */
+  older(limit?: number): Promise<OlderRecords<T>>;
   /** Its own id in `presence`, if it is a member and open. */
   readonly member?: string;
   /**
@@ -161,6 +180,14 @@ export interface Member {
   since: number;
 }
 
+/** A message that is not stored, such as "is typing". */
+export interface Signal {
+  key?: string;
+  /** The sender, as in `Member`. */
+  user: string;
+  data: { [field: string]: any };
+}
+
 export interface PresenceOptions {
   /** Members of this key only; all of the topic if not given. */
   key?: string;
@@ -168,6 +195,8 @@ export interface PresenceOptions {
   data?: { [field: string]: unknown };
   signal?: AbortSignal;
   onEvent?: (event: { type: 'joined' | 'left'; member: Member } | { type: 'reconnecting' }) => void;
+  /** Called with the signals that other connections send to this topic or key. */
+  onSignal?: (signal: Signal) => void;
 }
 
 /** Yields the whole list at first and after each change. Changes between two iterations are merged. */
@@ -177,6 +206,10 @@ export interface Presence extends AsyncIterableIterator<Member[]>, AsyncDisposab
   readonly member?: string;
   /** The number of members beyond the list, which has at most 250. */
   readonly more: number;
+  /** Replaces this client's data, of at most 1 KiB, or makes it a member. The data also applies after a reconnect. */
+  update(data: { [field: string]: unknown }): void;
+  /** Sends a signal of at most 1 KiB; this needs the permission to write the key. Returns false, and drops it, if there is no WebSocket now. */
+  send(data: { [field: string]: unknown }): boolean;
 }
 
 export interface PublishOptions {
@@ -197,7 +230,15 @@ export interface PublishOptions {
   onWait?: (why: { partition: number; text: string }) => void;
 }
 
+/** A client is "idle" while it has nothing to read or write, and "failed" after the server or the token function has rejected it. */
+export type ConnectionState = 'idle' | 'connecting' | 'connected' | 'reconnecting' | 'failed' | 'closed';
+
 export interface Gateway {
+  readonly state: ConnectionState;
+  /** Calls the listener after each change of `state`, until the returned function is called. */
+  onState(listener: (state: ConnectionState) => void): () => void;
+  /** Returns the newest record of a key, or null if there is none. A deleted key can have a record whose value is null. */
+  get<T = any>(topic: string, key: NonNullable<PublishOptions['key']>): Promise<JsonRecord<T> | null>;
   subscribe<T = any>(topic: string, options?: SubscribeOptions): Subscription<T>;
   /** Delivers each record to one member of the group, and delivers it again unless it is accepted. */
   share<T = any>(topic: string, options: ShareOptions): AsyncIterableIterator<SharedRecord<T>> & AsyncDisposable;
@@ -212,6 +253,11 @@ export interface Gateway {
 }
 
 export interface Connection extends Gateway, Disposable {
+  /**
+   * Passes a new token to the server: the given one, which replaces the option `token`, or else the next one of the token function. Resolves
+   * when later calls use it. Subscriptions that it does not cover end with "not-authorized".
+   */
+  refreshToken(token?: ConnectOptions['token']): Promise<void>;
   close(): void;
 }
 
@@ -229,8 +275,10 @@ export interface ConnectOptions {
   WebSocket?: new (url: string, protocol: string) => any;
   /**
    * For servers that require a login: a token of `POST /v1/tokens`, or a function that gets one from your backend. The function is called for
-   * each connection, and again before a token expires. A TypeError, as `fetch` throws without a network, is retried; any other error fails the
-   * pending operations.
+   * each connection, before a token expires, and once when a new subscription is denied.
+   *
+   * An error with `retriable: false` fails the pending operations at once. One with `retriable: true` is retried, as is the TypeError of `fetch`
+   * without a network. Any other error fails a first connection; later it is retried while the connection lasts, and then ten more times.
    */
   token?: string | (() => string | Promise<string>);
   /** How operators see this client among the members of its groups; the user's name if not given. */

@@ -30,6 +30,15 @@ const HOPEFUL_ATTEMPTS = 4;
 /** The token is renewed when a tenth of its lifetime is left, but at most this long before it expires. */
 const RENEWAL_MS = 60_000;
 
+/** How often a client that was admitted before retries if it gets no valid token. With the backoff, that takes about a minute. */
+const TOKEN_RETRIES = 10;
+
+/** The timeout of an HTTP request. The first one for a key can wait 30 s for the index. */
+const REQUEST_MS = 60_000;
+
+/** The server's limit for the data of a member or a signal. */
+const MAX_DATA_BYTES = 1024;
+
 /**
  * Rounds without a WebSocket after which the client tries the HTTP fallback; one round if it never had a WebSocket. With unacknowledged
  * records it waits longer, as the server detects duplicates only over a WebSocket.
@@ -42,7 +51,7 @@ const OPTIONS = {
   subscribe: ['from', 'partitions', 'group', 'filter', 'mode', 'everyMs', 'window', 'presence', 'decode', 'signal', 'onGap', 'onEvent'],
   share: ['group', 'window', 'signal', 'onEvent'],
   publish: ['key', 'headers', 'partition', 'encode', 'onWait'],
-  presence: ['key', 'data', 'signal', 'onEvent'],
+  presence: ['key', 'data', 'signal', 'onEvent', 'onSignal'],
 };
 
 /** An error of the server or the connection. If `retriable` is true, the same request may succeed later. */
@@ -74,10 +83,15 @@ export class GapError extends TailraceError {
 export function connect(url, options = {}) {
   check('connect', options);
   const { WebSocket = globalThis.WebSocket, token, name } = options;
-  if (!WebSocket) throw new TailraceError('unsupported', false, 'there is no WebSocket here; bring one: connect(url, { WebSocket })');
-  const urls = [url ?? home()].flat().map((it) => String(it).replace(/^http/, 'ws'));
+  const urls = [url ?? home()].flat().map((it) => absolute(String(it)).replace(/^http/, 'ws'));
   if (urls.length === 0) throw nameless();
   return new Tailrace(shuffled(urls), WebSocket, token, name);
+}
+
+/** Resolves a relative address against the page. A server that renders the page has none, and does not connect. */
+function absolute(url) {
+  const base = globalThis.document?.baseURI ?? globalThis.location?.href;
+  return /^\w+:/.test(url) || !/^http/.test(base ?? '') ? url : new URL(url, base).href;
 }
 
 function home() {
@@ -107,6 +121,17 @@ function checkFrame(call, options, data) {
   if (data !== undefined && !/^{/.test(String(data && typeof data === 'object' && bytes(data)))) {
     throw unwritable("the data of a member is an object, such as { name: 'Mira' }");
   }
+}
+
+/** Checks the data of an update or a signal, as the server's error would not name the request. */
+function checkData(data) {
+  const json = String(data && typeof data === 'object' && bytes(data));
+  if (!json.startsWith('{')) throw unwritable('the data is an object, such as { typing: true }');
+  if (new TextEncoder().encode(json).length > MAX_DATA_BYTES) throw new TailraceError('too-large', false, `the data has at most ${MAX_DATA_BYTES} bytes`);
+}
+
+function backoffMs(attempt) {
+  return Math.random() * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** attempt);
 }
 
 /** Shuffles the addresses, so that the clients of a stopping node spread over the others. */
@@ -144,7 +169,21 @@ class Tailrace {
   #pinger;
   #idle;
   #token;
+  /** The newest result of the token function, for HTTP requests. */
+  #lastToken;
+  /** The token that the server accepted last. */
+  #acceptedToken;
+  #tokenRetries = 0;
   #renewal;
+  /** The "hello" in flight, with its token and the functions that settle it. */
+  #greeting;
+  /** The renewal that waits for that "hello". */
+  #nextRenewal;
+  /** Subscriptions that the server has not answered yet. If it denies one, the client retries once with a new token. */
+  #unanswered = new WeakSet();
+  /** @type {'idle' | 'connecting' | 'connected' | 'reconnecting' | 'failed' | 'closed'} */
+  #state = 'idle';
+  #stateListeners = new Set();
   #subs = new Map();
   #pubs = new Map();
   /** The server's last error that belongs to no request. */
@@ -161,6 +200,13 @@ class Tailrace {
     this.#lost(socket, MIN_BACKOFF_MS); // its timers are suspended until the page is shown again
     socket.close(1000);
   };
+  /** Without a network a socket stays open until a ping times out. The client still redials, as a local server remains reachable. */
+  #onOffline = () => {
+    const socket = this.#socket;
+    if (!socket) return;
+    this.#lost(socket);
+    socket.close();
+  };
 
   constructor(urls, WebSocket, token, name) {
     this.#given = urls;
@@ -171,6 +217,72 @@ class Tailrace {
     globalThis.addEventListener?.('online', this.#wake);
     globalThis.addEventListener?.('pageshow', this.#wake);
     globalThis.addEventListener?.('pagehide', this.#leave);
+    globalThis.addEventListener?.('offline', this.#onOffline);
+  }
+
+  get state() {
+    return this.#state;
+  }
+
+  /** Calls the listener after each change of `state`, until the returned function is called. */
+  onState(listener) {
+    this.#stateListeners.add(listener);
+    return () => void this.#stateListeners.delete(listener);
+  }
+
+  #setState(state) {
+    if (state === this.#state || this.#state === 'closed') return;
+    this.#state = state;
+    // Listeners run later, so that one which throws or calls the client cannot interrupt a transition.
+    for (const listener of this.#stateListeners) queueMicrotask(() => this.#stateListeners.has(listener) && listener(state));
+  }
+
+  /** Passes a new token to the server: the given one, or else the next one of the token function. */
+  async refreshToken(token = this.#token) {
+    if (this.#closed) throw closed();
+    if (!token) throw new TailraceError('unsupported', false, 'there is no token: pass one, or a function that gets one');
+    this.#token = token;
+    this.#lastToken = undefined;
+    await this.#renew();
+  }
+
+  /** Resolves to the newest record of a key, or to null if there is none. */
+  async get(topic, key) {
+    const encoded = bytes(key);
+    if (encoded === null) throw unwritable("name the key: get(topic, 'mira')");
+    const query = new URLSearchParams(typeof encoded === 'string' ? { key: encoded } : { keyBase64: encoded.base64 });
+    const { record } = await this.#request(topic, `value?${query}`);
+    return record ? new Received(record, record.partition) : null;
+  }
+
+  /** Sends a request for a topic by HTTP, and returns the response's JSON. If the server denies it, it is retried once with a new token. */
+  async #request(topic, route, body) {
+    if (this.#closed) throw closed();
+    const path = `topics/${encodeURIComponent(topic)}/${route}`;
+    const known = this.#lastToken;
+    let response = await this.#fetch(path, body, known ?? (await this.#getToken()));
+    if (known && [401, 403].includes(response.status)) response = await this.#fetch(path, body, await this.#getToken());
+    const { ok, status } = response;
+    const json = await response.json().catch(() => undefined);
+    if (ok && json) return json;
+    if (json?.code) throw new TailraceError(json.code, json.retriable, json.text);
+    const code = { 401: 'not-authorized', 403: 'not-authorized', 404: 'unsupported' }[status] ?? 'unavailable';
+    throw new TailraceError(code, code === 'unavailable', `no result for ${response.url || path}: status ${status}`);
+  }
+
+  /** Tries each known node, beginning with the current one. */
+  async #fetch(path, body, token) {
+    const headers = { ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
+    const request = { method: body ? 'POST' : 'GET', headers, body: body && JSON.stringify(body) };
+    let reason;
+    for (const url of new Set([this.#here(), ...this.#urls])) {
+      try {
+        return await fetch(new URL(path, url.replace(/^ws/, 'http')), { ...request, cache: 'no-store', signal: AbortSignal.timeout(REQUEST_MS) });
+      } catch (failure) {
+        reason = failure.message;
+      }
+    }
+    throw new TailraceError('unavailable', true, `no node responded: ${reason}`);
   }
 
   /** Returns a topic's records for `for await`. Taking records grants credit for more, so the server sends no faster than the application reads. */
@@ -202,11 +314,14 @@ class Tailrace {
       start: (sub) => {
         if (this.#closed) return sub.fail(closed());
         this.#subs.set(id, sub);
+        this.#unanswered.add(sub);
         if (this.#open) this.#begin(sub);
         else this.#dial();
       },
       has: (feature) => this.#features.includes(feature),
+      isOpen: () => this.#open,
       send: (frame) => this.#open && this.#send(frame),
+      request: (topic, route, body) => this.#request(topic, route, body),
       ask: (frame) => new Promise((resolve, reject) => {
         if (!this.#open) return reject(new TailraceError('unavailable', true, 'not connected'));
         const seq = this.#nextId++;
@@ -264,6 +379,9 @@ class Tailrace {
   /** Ends everything. */
   close() {
     this.#closed = true;
+    this.#setState('closed');
+    this.#greeted(closed());
+    globalThis.removeEventListener?.('offline', this.#onOffline);
     globalThis.removeEventListener?.('online', this.#wake);
     globalThis.removeEventListener?.('pageshow', this.#wake);
     globalThis.removeEventListener?.('pagehide', this.#leave);
@@ -321,6 +439,7 @@ class Tailrace {
       clearTimeout(this.#timer);
       this.#timer = undefined;
       this.#open = false; // later requests wait for the next connection
+      if (this.#state !== 'failed') this.#setState('idle');
       this.#socket?.close(1000);
     }, IDLE_MS);
     this.#idle.unref?.();
@@ -336,15 +455,19 @@ class Tailrace {
 
   #dial() {
     if (this.#socket || this.#closed || this.#timer !== undefined) return;
+    if (!this.#WebSocket) return this.#refused(null, new TailraceError('unsupported', false, 'there is no WebSocket here; bring one: connect(url, { WebSocket })'));
+    if (this.#state !== 'reconnecting') this.#setState('connecting');
     const socket = this.#detour ? new this.#detour(this.#here(), this.#WebSocket) : new this.#WebSocket(this.#here(), 'tailrace.v1.json');
     this.#socket = socket;
     this.#pinged = undefined;
     let trouble;
     let late = setTimeout(() => this.#abandon(socket), OPEN_MS);
-    socket.onopen = async () => {
+    socket.onopen = () => {
       clearTimeout(late);
-      await this.#hello(socket);
-      if (this.#socket === socket && !this.#open) late = setTimeout(() => this.#open || this.#abandon(socket), OPEN_MS);
+      if (this.#socket !== socket) return;
+      const hello = { session: this.#session, producer: this.#producer, receipts: [...this.#receipts.values()], name: this.#name };
+      const onSent = () => (late = setTimeout(() => this.#open || this.#abandon(socket), OPEN_MS));
+      this.#hello(hello, onSent).catch((failure) => this.#noToken(socket, failure));
     };
     // The fallback connection reports that a WebSocket works again.
     socket.onupgrade = () => {
@@ -359,9 +482,8 @@ class Tailrace {
     };
     socket.onclose = ({ code }) => {
       clearTimeout(late);
-      // An expired token that once worked is replaced; one that never worked is a permanent error.
-      const hopeless = code === STRANGER || (code === UNKNOWN_VISITOR && !(this.#open && typeof this.#token === 'function'));
-      if (hopeless) this.#refused(socket);
+      if (code === STRANGER) this.#refused(socket);
+      else if (code === UNKNOWN_VISITOR) this.#tokenRejected(socket);
       else this.#broke(socket, trouble);
     };
     // Browsers do not say why; Node does.
@@ -409,34 +531,85 @@ class Tailrace {
     }
   }
 
-  async #hello(socket) {
-    const hello = { type: 'hello', session: this.#session, producer: this.#producer, receipts: [...this.#receipts.values()], name: this.#name };
-    const token = this.#token && (await this.#newToken(socket));
-    if (this.#socket === socket) socket.send(JSON.stringify(token ? { ...hello, token } : hello));
+  async #getToken() {
+    if (typeof this.#token !== 'function') return this.#token;
+    return (this.#lastToken = await this.#token());
   }
 
-  /** Gets a token. A network error is retried with the connection; the application gets any other error. */
-  async #newToken(socket) {
-    try {
-      return typeof this.#token === 'function' ? await this.#token() : this.#token;
-    } catch (failure) {
-      if (failure instanceof TypeError) this.#lost(socket);
-      else this.#refused(socket, failure);
-      socket.close(1000);
-      return undefined;
-    }
+  /**
+   * Sends "hello" with a new token. Resolves on "welcome", or when the connection breaks, as the next one gets a new token. Rejects if the token
+   * function throws, or the server rejects the token.
+   */
+  #hello(fields, onSent = () => {}) {
+    const greeting = (this.#greeting = {});
+    greeting.done = new Promise((resolve, reject) => Object.assign(greeting, { resolve, reject }));
+    this.#getToken().then((token) => {
+      if (this.#greeting !== greeting) return;
+      if (this.#open && !token) return this.#greeted();
+      greeting.token = token || undefined;
+      this.#send({ type: 'hello', ...fields, token: greeting.token });
+      onSent();
+    }).catch((failure) => this.#greeting === greeting && this.#greeted(failure ?? new Error('the token function failed')));
+    return greeting.done;
+  }
+
+  #greeted(failure) {
+    const greeting = this.#greeting;
+    this.#greeting = undefined;
+    if (failure === undefined) greeting?.resolve();
+    else greeting?.reject(failure);
+  }
+
+  /** Replaces the connection's token. A "hello" in flight may have an outdated one, so callers wait for it and then share one renewal. */
+  #renew() {
+    return (this.#nextRenewal ??= (async () => {
+      do await this.#greeting?.done.catch(() => {}); // its caller handles the failure
+      while (this.#greeting);
+      this.#nextRenewal = undefined;
+      if (this.#open) await this.#hello({});
+    })());
   }
 
   /** Schedules the renewal of the token, as the connection stays open only if a new one arrives in time. */
-  #renewIn(leftMs) {
+  #renewIn(delayMs, attempt = 0) {
     clearTimeout(this.#renewal);
-    if (Number.isNaN(leftMs) || typeof this.#token !== 'function') return;
-    this.#renewal = setTimeout(async () => {
+    if (Number.isNaN(delayMs) || typeof this.#token !== 'function') return;
+    this.#renewal = setTimeout(() => {
       const socket = this.#socket;
-      const token = socket && this.#open && (await this.#newToken(socket));
-      if (token && this.#socket === socket) this.#send({ type: 'hello', token });
-    }, Math.max(0, leftMs - Math.min(RENEWAL_MS, leftMs / 10)));
+      this.#renew().catch((failure) => {
+        if (this.#socket !== socket || !this.#open) return;
+        if (failure.retriable === false) this.#noToken(socket, failure);
+        else this.#renewIn(backoffMs(attempt), attempt + 1); // the old token is still valid
+      });
+    }, delayMs);
     this.#renewal.unref?.();
+  }
+
+  /** The token function has thrown. Its error decides by `retriable`; a TypeError is that of `fetch` without a network. */
+  #noToken(socket, failure) {
+    if (this.#socket !== socket || this.#closed) return;
+    if (failure.retriable ?? (failure instanceof TypeError || this.#tokenRetries-- > 0)) this.#lost(socket, backoffMs(this.#attempt));
+    else this.#refused(socket, failure);
+    socket.close(1000);
+  }
+
+  /** A token that once worked is replaced. The function can also return a bad one for a while, such as the error page of a backend. */
+  #tokenRejected(socket) {
+    if (this.#socket !== socket) return;
+    const mayChange = this.#open || (this.#greeting?.token !== this.#acceptedToken && this.#tokenRetries-- > 0);
+    if (typeof this.#token !== 'function' || !mayChange) return this.#refused(socket);
+    this.#greeted(this.#refusal ?? new TailraceError('not-authorized', false, 'the server has rejected the token'));
+    this.#lost(socket, backoffMs(this.#attempt));
+  }
+
+  /** Opens a denied subscription again with a new token, as the backend may have granted more since the last one. */
+  async #retryDenied(sub, denial) {
+    const socket = this.#socket;
+    const isRenewed = await this.#renew().then(() => true, () => false);
+    if (this.#socket !== socket || !this.#subs.has(sub.id)) return; // a new connection opens it
+    if (isRenewed) return this.#begin(sub);
+    this.#subs.delete(sub.id);
+    sub.fail(denial);
   }
 
   /** The server has rejected this page permanently, so the client does not reconnect. */
@@ -446,6 +619,9 @@ class Tailrace {
     this.#open = false;
     clearInterval(this.#pinger);
     const error = why ?? this.#refusal ?? new TailraceError('not-authorized', false, 'this page is not admitted: see http.allowed.origins');
+    this.#tokenRetries = 0;
+    this.#greeted(error);
+    this.#setState('failed');
     for (const sub of this.#subs.values()) sub.fail(error);
     this.#subs.clear();
     this.#failPubs(() => true, error);
@@ -457,6 +633,8 @@ class Tailrace {
     this.#open = false;
     clearInterval(this.#pinger);
     this.#failPubs((pub) => !pub.text, new TailraceError('unavailable', true, 'the connection broke before the answer'));
+    this.#greeted();
+    this.#setState(this.#busy() ? 'reconnecting' : 'idle');
     if (this.#closed || !this.#busy()) return;
     for (const sub of this.#subs.values()) sub.emit({ type: 'reconnecting' });
     this.#turn++;
@@ -465,7 +643,7 @@ class Tailrace {
       console.error(`tailrace: no connection to ${this.#given.join(' or ')} yet${trouble ? `: ${trouble}` : ''}; is the address right?`);
     }
     // Spreads reconnects: a stopping server assigns each client a delay; otherwise it is random. All nodes are tried before a longer pause.
-    const wait = delay ?? Math.random() * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** round);
+    const wait = delay ?? backoffMs(round);
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
       this.#dial();
@@ -492,10 +670,15 @@ class Tailrace {
 
   #on(frame) {
     switch (frame.type) {
-      case 'welcome':
-        this.#renewIn(frame.expiresInMs ?? frame.expires - Date.now()); // the page's clock can be wrong
+      case 'welcome': {
+        const leftMs = frame.expiresInMs ?? frame.expires - Date.now(); // the page's clock can be wrong
+        this.#renewIn(Math.max(0, leftMs - Math.min(RENEWAL_MS, leftMs / 10)));
+        this.#acceptedToken = this.#greeting?.token;
+        this.#tokenRetries = TOKEN_RETRIES;
+        this.#greeted();
         if (this.#open) break; // only the token is new
         this.#open = true;
+        this.#setState('connected');
         this.#attempt = 0;
         this.#limits = frame.limits;
         this.#features = frame.features ?? [];
@@ -512,6 +695,7 @@ class Tailrace {
         this.#flying = this.#flyingBytes = 0;
         this.#write();
         break;
+      }
       case 'producer':
         this.#producer = frame.producer;
         this.#receipts.clear();
@@ -546,16 +730,24 @@ class Tailrace {
         }
         const sub = this.#subs.get(frame.id);
         if (frame.type === 'err' && sub) {
-          this.#subs.delete(frame.id);
-          sub.fail(new TailraceError(frame.code, frame.retriable, frame.text));
+          const error = new TailraceError(frame.code, frame.retriable, frame.text);
+          if (this.#unanswered.delete(sub) && frame.code === 'not-authorized' && typeof this.#token === 'function') {
+            this.#retryDenied(sub, error);
+          } else {
+            this.#subs.delete(frame.id);
+            sub.fail(error);
+          }
         } else if (frame.type === 'err') {
           this.#refusal = new TailraceError(frame.code, frame.retriable, frame.text);
           console.error(`tailrace: ${frame.text}`);
         }
         break;
       }
-      default:
-        this.#subs.get(frame.id)?.on(frame);
+      default: {
+        const sub = this.#subs.get(frame.id);
+        this.#unanswered.delete(sub);
+        sub?.on(frame);
+      }
     }
   }
 }
@@ -613,6 +805,10 @@ class Subscription {
   #revoked = [];
   #next = new Map();
   #abort;
+  /** Where `older` continues; null at the oldest record. */
+  #rest;
+  /** The last call of `older`. Calls take turns, as each continues the previous one. @type {Promise<unknown>} */
+  #paging = Promise.resolve();
 
   constructor(topic, options, link, id) {
     this.id = id;
@@ -631,6 +827,31 @@ class Subscription {
 
   [Symbol.asyncIterator]() {
     return this;
+  }
+
+  /** Resolves to the records before those of `from: { last }` and of earlier calls, the oldest first. */
+  older(limit = 50) {
+    const page = this.#paging.then(() => this.#older(limit));
+    this.#paging = page.catch(() => {}); // the caller gets the failure
+    return page;
+  }
+
+  async #older(limit) {
+    if (!this.history) throw new TailraceError('unsupported', false, 'older() needs an open subscription with from: { last }, at a node that reports its history');
+    const { filter, decode, signal } = this.#options;
+    const records = [];
+    let rest = this.#rest;
+    let partial = false;
+    // A response ends after a time limit, so it can have fewer records than there are.
+    while (rest && !partial && records.length !== limit) {
+      signal?.throwIfAborted();
+      const found = await this.#link.request(this.#topic, 'search', { filter, decode, rest, limit: limit - records.length });
+      records.push(...found.records.map((it) => new Received(it, it.partition)));
+      partial = found.unread.length > 0;
+      rest = found.rest;
+    }
+    this.#rest = rest; // only now, so that a failed call skips nothing
+    return { records: records.reverse(), more: Boolean(rest), partial };
   }
 
   /** Commits all taken records, for a member of a group. Resolves when the commit is durable. */
@@ -761,12 +982,13 @@ class Subscription {
     switch (frame.type) {
       case 'subbed':
         this.member = frame.member;
+        if (!this.history) this.#rest = frame.history?.rest;
         this.history ??= frame.history;
         for (const [partition, { token }] of Object.entries(frame.positions)) {
           this.#received.set(Number(partition), token);
           if (!this.#tokens.has(Number(partition))) this.#tokens.set(Number(partition), token);
         }
-        this.emit({ type: 'open', positions: frame.positions });
+        this.emit({ type: 'open', positions: frame.positions, ...(frame.history && { history: frame.history }) });
         break;
       case 'position':
         for (const [partition, { token }] of Object.entries(frame.positions)) {
@@ -957,6 +1179,8 @@ class Presence {
   #link;
   #join;
   #own;
+  /** This client's entry. The subscription that makes it a member sends this object with each connection. */
+  #entry;
   #members = new Map();
   #more = 0;
   #isNew = false;
@@ -972,6 +1196,7 @@ class Presence {
     this.#options = options;
     this.#link = link;
     this.#join = join;
+    this.#entry = { data: options.data };
   }
 
   /** The current members, in order of arrival. */
@@ -987,6 +1212,28 @@ class Presence {
   /** The number of members beyond the list. */
   get more() {
     return this.#more;
+  }
+
+  /** Replaces this client's data, or makes it a member. */
+  update(data) {
+    checkData(data);
+    this.#entry.data = data;
+    if (!this.#started || this.#done) return;
+    if (this.#own && (this.#link.has('signals') || !this.#link.isOpen())) {
+      this.#link.send({ type: 'update', id: this.#own.id, data });
+    } else {
+      // Older nodes and server-sent events have no updates, so the member leaves and joins again.
+      this.#own?.return();
+      this.#enter();
+    }
+  }
+
+  /** Sends a signal, which is not stored, to the others that watch. Returns false if the connection cannot carry it now. */
+  send(data) {
+    checkData(data);
+    if (this.#done || !this.#link.isOpen() || !this.#link.has('signals')) return false;
+    this.#link.send({ type: 'send', topic: this.#topic, key: this.#options.key, data });
+    return true;
   }
 
   [Symbol.asyncIterator]() {
@@ -1019,7 +1266,8 @@ class Presence {
 
   #start() {
     this.#started = true;
-    const { key, data, signal } = this.#options;
+    const { signal } = this.#options;
+    const { data } = this.#entry;
     try {
       checkFrame('presence', this.#options, data);
     } catch (wrong) {
@@ -1027,14 +1275,15 @@ class Presence {
     }
     if (signal?.aborted) return this.#end();
     signal?.addEventListener('abort', this.#abort);
-    if (data !== undefined) this.#enter(key, data); // joins first, so that the list includes this client
+    if (data !== undefined) this.#enter(); // joins first, so that the list includes this client
     if (!this.#done) this.#link.start(this);
   }
 
-  #enter(key, data) {
+  #enter() {
+    const { key } = this.#options;
     // A member is a subscriber. This one uses a filter that matches no record, as server-sent events have no credit to stop them.
     const filter = { ...(key !== undefined && { key }), headers: { 'of no record': '' } };
-    this.#own = this.#join({ filter, presence: { data }, window: { records: 0, bytes: 0 }, onGap: () => {} });
+    this.#own = this.#join({ filter, presence: this.#entry, window: { records: 0, bytes: 0 }, onGap: () => {} });
     this.#own.next().catch((error) => {
       if (!this.#done) this.#link.stop('unwatch');
       this.fail(error);
@@ -1055,7 +1304,8 @@ class Presence {
   }
 
   frame() {
-    return { type: 'watch', id: this.id, topic: this.#topic, key: this.#options.key };
+    const signals = this.#options.onSignal && this.#link.has('signals');
+    return { type: 'watch', id: this.id, topic: this.#topic, key: this.#options.key, ...(signals && { signals }) };
   }
 
   emit(event) {
@@ -1072,6 +1322,7 @@ class Presence {
 
   on(frame) {
     if (this.#done) return;
+    if (frame.type === 'signal') return this.#options.onSignal?.({ key: frame.key, user: frame.user, data: frame.data });
     const before = this.#members;
     this.#members = new Map(frame.type === 'present' ? frame.members.map((it) => [it.member, it]) : before);
     if (frame.type === 'joined') this.#members.set(frame.member.member, frame.member);
@@ -1142,6 +1393,7 @@ function value(it) {
   return it && typeof it === 'object' ? Uint8Array.from(atob(it.base64), (c) => c.charCodeAt(0)) : it;
 }
 
+/** @returns {[string, any][]} */
 function headers(list = []) {
   return list.map(([name, it]) => [name, value(it)]);
 }
@@ -1154,4 +1406,9 @@ export const tailrace = {
   share: (topic, options) => (shared ??= connect()).share(topic, options),
   publish: (topic, value, options) => (shared ??= connect()).publish(topic, value, options),
   presence: (topic, options) => (shared ??= connect()).presence(topic, options),
+  get: (topic, key) => (shared ??= connect()).get(topic, key),
+  onState: (listener) => (shared ??= connect()).onState(listener),
+  get state() {
+    return shared?.state ?? 'idle';
+  },
 };

@@ -94,15 +94,15 @@ export class EventSocket {
   async #hello({ token, session }) {
     this.#token = token;
     this.#session ??= session;
-    if (this.#welcomed) return;
     try {
       const answer = await this.#ask('topics', { method: 'HEAD' });
       if (!answer.ok) return this.close();
     } catch (failure) {
       return this.close(failure.code);
     }
-    this.#welcomed = true;
     this.#say({ type: 'welcome', resumed: false, limits: LIMITS, features: ['keys', 'last', 'presence', 'schemas'] });
+    if (this.#welcomed) return; // only the token is new
+    this.#welcomed = true;
     globalThis.addEventListener?.('online', this.#retry);
     this.#wait();
   }

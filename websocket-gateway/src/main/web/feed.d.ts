@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Gateway, JsonRecord, SubscribeOptions } from './client.js';
+import type { Gateway, JsonRecord, Member, Presence, PresenceOptions, SubscribeOptions } from './client.js';
 
 export interface TopicOptions extends Omit<SubscribeOptions, 'signal'> {
   /** The gateway that client.js came from, if not given. */
   client?: Gateway;
-  /** The maximum number of records in the list; the oldest are dropped. Default: 100. */
+  /** The maximum number of records in the list; the oldest are dropped. Default: 100, or all keys with `mode` "latest-per-key" or "sample". */
   limit?: number;
 }
 
-/** After "failed", with the reason in `error`, and after "closed", when the program has closed the client, no more records come. */
+/**
+ * The state is "connecting" until the history has arrived. After "failed", with the reason in `error`, and after "closed", when the program has
+ * closed the client, no more records come.
+ */
 export type TopicState = 'connecting' | 'live' | 'reconnecting' | 'failed' | 'closed';
 
 export interface TopicView<T> {
@@ -18,3 +21,32 @@ export interface TopicView<T> {
   state: TopicState;
   error: Error | undefined;
 }
+
+export interface TopicProgress {
+  /** True until the records that `from` asks for are in the list, or the subscription has ended. */
+  loading: boolean;
+  /** True if records can be missing: a partition is offline, or the search for `from: { last }` was incomplete. */
+  partial: boolean;
+}
+
+export interface TopicActions {
+  /** Subscribes anew, as after "failed". */
+  retry(): void;
+}
+
+export interface MembersOptions extends Omit<PresenceOptions, 'signal'> {
+  /** The gateway that client.js came from, if not given. */
+  client?: Gateway;
+}
+
+export interface MembersView {
+  members: Member[];
+  /** The id of this client, if it is a member. */
+  member: string | undefined;
+  /** The number of members beyond the list. */
+  more: number;
+  state: TopicState;
+  error: Error | undefined;
+}
+
+export type MembersActions = Pick<Presence, 'send'>;

@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { TopicOptions, TopicView } from './feed.js';
+import type { ConnectionState, Gateway } from './client.js';
+import type { MembersActions, MembersOptions, MembersView, TopicActions, TopicOptions, TopicProgress, TopicView } from './feed.js';
 
-export type { TopicOptions, TopicState, TopicView } from './feed.js';
+export type { MembersOptions, MembersView, TopicOptions, TopicState, TopicView } from './feed.js';
 
 /**
  * The newest records of a topic, for a React component: `const { records, state, error } = useTopic<Order>('orders', { from: { last: 20 } })`.
  * Without a topic nothing is read.
  */
-export function useTopic<T = any>(topic: string | null | undefined, options?: TopicOptions): TopicView<T>;
+export function useTopic<T = any>(topic: string | null | undefined, options?: TopicOptions): TopicView<T> & TopicProgress & TopicActions;
+
+/** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
+export function usePresence(topic: string | null | undefined, options?: MembersOptions): MembersView & MembersActions;
+
+/** The state of a client's connection; by default that of the gateway that client.js came from. */
+export function useConnectionState(client?: Gateway): ConnectionState;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { MaybeRefOrGetter, ShallowRef } from 'vue';
-import type { TopicOptions, TopicView } from './feed.js';
+import type { ConnectionState, Gateway } from './client.js';
+import type { MembersActions, MembersOptions, MembersView, TopicActions, TopicOptions, TopicProgress, TopicView } from './feed.js';
 
-export type { TopicOptions, TopicState, TopicView } from './feed.js';
+export type { MembersOptions, MembersView, TopicOptions, TopicState, TopicView } from './feed.js';
+
+type Refs<View> = { [field in keyof View]: Readonly<ShallowRef<View[field]>> };
 
 /**
  * The newest records of a topic, for a Vue component: `const { records, state, error } = useTopic<Order>('orders', { from: { last: 20 } })`.
@@ -12,4 +15,13 @@ export type { TopicOptions, TopicState, TopicView } from './feed.js';
 export function useTopic<T = any>(
   topic: MaybeRefOrGetter<string | null | undefined>,
   options?: MaybeRefOrGetter<TopicOptions>,
-): { [field in keyof TopicView<T>]: Readonly<ShallowRef<TopicView<T>[field]>> };
+): Refs<TopicView<T> & TopicProgress> & TopicActions;
+
+/** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
+export function usePresence(
+  topic: MaybeRefOrGetter<string | null | undefined>,
+  options?: MaybeRefOrGetter<MembersOptions>,
+): Refs<MembersView> & MembersActions;
+
+/** The state of a client's connection; by default that of the gateway that client.js came from. */
+export function useConnectionState(client?: Gateway): Readonly<ShallowRef<ConnectionState>>;

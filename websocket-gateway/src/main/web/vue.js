@@ -1,32 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topics in Vue components.
 
-import { getCurrentInstance, onMounted, shallowRef, toRaw, toValue, watch } from 'vue';
+import { getCurrentInstance, onMounted, shallowRef, toRaw, toValue, watch, watchEffect } from 'vue';
 import { tailrace } from './client.js';
-import { START, follow } from './feed.js';
+import { NO_MEMBERS, START, follow, followMembers } from './feed.js';
 
 /** The newest records of a topic. The subscription lives as long as the component, and begins anew when topic or options change. Both can be refs or getters. */
 export function useTopic(topic, options = {}) {
-  const records = shallowRef(START.records);
-  const state = shallowRef(START.state);
-  const error = shallowRef(START.error);
-  const show = (view) => {
-    records.value = view.records;
-    state.value = view.state;
-    error.value = view.error;
-  };
-  const start = () =>
+  const { refs, show } = refsOf(START);
+  const attempt = shallowRef(0);
+  whenMounted(() =>
     watch(
-      () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined }]),
+      () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined }, attempt.value]),
       (wish, before, onCleanup) => {
         show(START);
         const { client = tailrace, ...own } = toValue(options);
         if (toValue(topic)) onCleanup(follow(toRaw(client), toValue(topic), own, show));
       },
       { immediate: true },
+    ));
+  return { ...refs, retry: () => void attempt.value++ };
+}
+
+/** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */
+export function usePresence(topic, options = {}) {
+  const { refs, show } = refsOf(NO_MEMBERS);
+  let room;
+  whenMounted(() => {
+    watch(
+      () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined, data: toValue(options).data !== undefined }]),
+      (wish, before, onCleanup) => {
+        show(NO_MEMBERS);
+        const { client = tailrace, ...own } = toValue(options);
+        room = toValue(topic) ? followMembers(toRaw(client), toValue(topic), own, show) : undefined;
+        if (room) onCleanup(room.stop);
+      },
+      { immediate: true },
     );
-  // Where pages are rendered on a server nothing is mounted, and nothing is read.
+    // Runs after the watcher above, so that the data for a new room does not reach the old one.
+    watch(() => JSON.stringify(toValue(options).data), () => room?.setData(toValue(options).data), { flush: 'post' });
+  });
+  return { ...refs, send: (signal) => room?.send(signal) ?? false };
+}
+
+/** The state of a client's connection. */
+export function useConnectionState(client = tailrace) {
+  const state = shallowRef('idle');
+  whenMounted(() =>
+    watchEffect((onCleanup) => {
+      state.value = toRaw(client).state;
+      onCleanup(toRaw(client).onState((next) => (state.value = next)));
+    }));
+  return state;
+}
+
+/** Returns a ref for each field of a view, and a function that sets them all. */
+function refsOf(start) {
+  const refs = Object.fromEntries(Object.entries(start).map(([field, value]) => [field, shallowRef(value)]));
+  return { refs, show: (view) => Object.keys(refs).forEach((field) => (refs[field].value = view[field])) };
+}
+
+/** Where pages are rendered on a server nothing is mounted, and nothing is read. */
+function whenMounted(start) {
   if (getCurrentInstance()) onMounted(start);
   else start();
-  return { records, state, error };
 }

@@ -4,44 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../main/web/client.js';
-
-// No test here has a network. fallback.test.js has one.
-globalThis.fetch = () => Promise.reject(new TypeError('Failed to fetch'));
-
-const LIMITS = { frameBytes: 1 << 21, subscriptions: 128, publishRecords: 256, publishBytes: 1 << 22, pingMs: 25_000 };
-
-/** A server of which a test says what it answers to each frame, and how it welcomes; null for not at all. */
-function serverThat(answers, welcome = () => ({}), options = {}, url = 'ws://test') {
-  const sockets = [];
-  class Socket {
-    constructor(to) {
-      this.url = to;
-      sockets.push(this);
-      queueMicrotask(() => this.onopen());
-    }
-    send(text) {
-      const frame = JSON.parse(text);
-      const greeting = frame.type === 'hello' && welcome(frame, this);
-      const answer = frame.type === 'hello' ? greeting && { type: 'welcome', limits: LIMITS, resumed: false, ...greeting } : answers(frame, this);
-      if (answer) queueMicrotask(() => this.onmessage({ data: JSON.stringify(answer) }));
-    }
-    close(code = 1005) {
-      queueMicrotask(() => this.onclose({ code }));
-    }
-  }
-  return { client: connect(url, { WebSocket: Socket, ...options }), sockets };
-}
-
-function deferred() {
-  const it = {};
-  it.promise = new Promise((resolve, reject) => Object.assign(it, { resolve, reject }));
-  return it;
-}
-
-/** After all that is queued now. */
-function settled() {
-  return new Promise((resolve) => setTimeout(resolve));
-}
+import { deferred, serverThat, settled, until } from './mock-server.js';
 
 test('a subscription that the server refuses fails', async () => {
   const { client } = serverThat((frame) => frame.type === 'sub' && { type: 'err', id: frame.id, code: 'bad-frame', retriable: false, text: 'bad "from"' });
@@ -340,8 +303,11 @@ test('one header name can have two values', async () => {
   client.close();
 });
 
-test('where there is no WebSocket, or no server is named, it says what to do', () => {
-  assert.throws(() => connect('ws://test', { WebSocket: null }), /connect\(url, \{ WebSocket \}\)/);
+test('where there is no WebSocket, or no server is named, it says what to do', async () => {
+  const client = connect('/rt/v1/socket', { WebSocket: null }); // as on a server that renders pages
+  for (const call of [() => client.subscribe('t').next(), () => client.publish('t', 'x'), () => client.presence('t', { data: {} }).next()]) {
+    await assert.rejects(call, /connect\(url, \{ WebSocket \}\)/);
+  }
   assert.throws(() => connect(undefined, { WebSocket: class {} }), /name the server/);
 });
 
@@ -413,4 +379,23 @@ test('a clock that is ahead does not renew the token early', async () => {
   for (let turn = 0; turn < 5; turn++) await settled();
   assert.equal(asked, 1);
   client.close();
+});
+
+test('the state follows the connection, and changes at once when the browser goes offline', async (t) => {
+  t.mock.method(Math, 'random', () => 0);
+  const calls = {};
+  globalThis.addEventListener = (type, call) => (calls[type] = call);
+  const { client } = serverThat(() => null);
+  delete globalThis.addEventListener;
+  const states = [client.state];
+  const events = [];
+  client.onState((state) => states.push(state));
+  client.subscribe('t', { onEvent: ({ type }) => events.push(type) }).next();
+  await until(() => client.state === 'connected');
+  calls.offline();
+  assert.deepEqual(events, ['reconnecting']);
+  await until(() => client.state === 'connected');
+  client.close();
+  await settled();
+  assert.deepEqual(states, ['idle', 'connecting', 'connected', 'reconnecting', 'connected', 'closed']);
 });

@@ -27,7 +27,7 @@ function data(partition, offset, mark) {
 }
 
 /** A server whose routes for records are given; WebSockets get 426 until `lets` is set. */
-async function serverThat({ stream, write }) {
+async function serverThat({ stream, write, open = (port) => connect(`ws://127.0.0.1:${port}/v1/socket`, { WebSocket }) }) {
   const it = { lets: false };
   const server = createServer(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url, 'http://x');
@@ -45,7 +45,7 @@ async function serverThat({ stream, write }) {
   });
   servers.push(server);
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  it.client = connect(`ws://127.0.0.1:${server.address().port}/v1/socket`, { WebSocket });
+  it.client = open(server.address().port);
   return it;
 }
 
@@ -66,6 +66,27 @@ test('records come by server-sent events, each once, though a stream breaks with
   assert.deepEqual(asked[0], ['{"last":3}', undefined]);
   const places = Buffer.from(asked[1][1], 'base64url');
   assert.deepEqual([places.readInt32BE(17), places.readBigInt64BE(25), places.readInt32BE(41), places.readBigInt64BE(49)], [0, 1n, 1, 6n]);
+  client.close();
+});
+
+test('a client with a relative address falls back too, and takes a new token there', async () => {
+  const logins = [];
+  const { client } = await serverThat({
+    open: (port) => {
+      globalThis.location = { href: `http://127.0.0.1:${port}/app/` };
+      const opened = connect('/rt/v1/socket', { WebSocket, token: 'old' });
+      delete globalThis.location;
+      return opened;
+    },
+    stream: (response, query, headers) => {
+      logins.push(headers.authorization);
+      response.write(`event: begin\ndata: {}\nid: ${token([0, 0])}\n\n${data(0, 0, token([0, 1]))}`);
+    },
+  });
+  await client.subscribe('t').next();
+  await client.refreshToken('new');
+  await client.subscribe('t').next();
+  assert.deepEqual(logins, ['Bearer old', 'Bearer new']);
   client.close();
 });
 

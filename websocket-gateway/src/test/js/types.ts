@@ -2,8 +2,8 @@
 // What the types promise: that client.js is what client.d.ts says, and that programs like these compile.
 
 import * as declared from '../../main/web/client.js';
-import { useTopic } from '../../main/web/react.js';
-import { useTopic as useTopicInVue } from '../../main/web/vue.js';
+import { useConnectionState, usePresence, useTopic } from '../../main/web/react.js';
+import { usePresence as usePresenceInVue, useTopic as useTopicInVue } from '../../main/web/vue.js';
 import * as written from './.checked/client.js'; // a copy without declarations beside it
 
 export const same: typeof declared = written;
@@ -32,6 +32,20 @@ export function Orders(): string {
   const { records, state, error } = useTopic<Order>('orders', { from: { last: 50 }, limit: 50 });
   const inVue = useTopicInVue<Order>(() => 'orders', { mode: 'latest-per-key' });
   return `${state} ${error?.message} ${records[0].json.total.toFixed(2)} ${inVue.records.value[0].json.total.toFixed(2)}`;
+}
+
+export async function pages(client: declared.Connection): Promise<number | undefined> {
+  await client.refreshToken();
+  const { records, partial } = await client.subscribe<Order>('orders', { from: { last: 50 } }).older(20);
+  client.presence('orders', { onSignal: ({ user }) => user.length }).update({ partial });
+  return (records[0] ?? (await client.get<Order>('orders', 'mira')))?.json.total;
+}
+
+export function Room(): string {
+  const { members, send } = usePresence('chat', { data: { typing: true } });
+  const { loading, retry } = useTopic('chat');
+  retry();
+  return `${members[0].user} ${send({ x: 1 })} ${loading} ${useConnectionState()} ${usePresenceInVue('chat').more.value.toFixed()}`;
 }
 
 // @ts-expect-error a mistyped option

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// A socket that tests speak through.
+
+import { connect } from '../../main/web/client.js';
+
+// These tests have no network. fallback.test.js has one.
+globalThis.fetch = () => Promise.reject(new TypeError('Failed to fetch'));
+
+const LIMITS = { frameBytes: 1 << 21, subscriptions: 128, publishRecords: 256, publishBytes: 1 << 22, pingMs: 25_000 };
+
+/** A server of which a test says what it answers to each frame, and how it welcomes; null for not at all. */
+export function serverThat(answers, welcome = () => ({}), options = {}, url = 'ws://test') {
+  const sockets = [];
+  class Socket {
+    constructor(to) {
+      this.url = to;
+      sockets.push(this);
+      queueMicrotask(() => this.onopen());
+    }
+    send(text) {
+      const frame = JSON.parse(text);
+      const greeting = frame.type === 'hello' && welcome(frame, this);
+      const answer = frame.type === 'hello' ? greeting && { type: 'welcome', limits: LIMITS, resumed: false, ...greeting } : answers(frame, this);
+      if (answer) queueMicrotask(() => this.onmessage({ data: JSON.stringify(answer) }));
+    }
+    close(code = 1005) {
+      queueMicrotask(() => this.onclose({ code }));
+    }
+  }
+  return { client: connect(url, { WebSocket: Socket, ...options }), sockets };
+}
+
+export function deferred() {
+  const it = {};
+  it.promise = new Promise((resolve, reject) => Object.assign(it, { resolve, reject }));
+  return it;
+}
+
+/** After all that is queued now. */
+export function settled() {
+  return new Promise((resolve) => setTimeout(resolve));
+}
+
+/** Waits for a condition. It counts turns, so that a stalled machine does not fail the test. */
+export async function until(condition) {
+  for (let turn = 0; !condition(); turn++) {
+    if (turn > 5000) throw new Error(`never true: ${condition}`);
+    await settled();
+  }
+}
+
+/** Delivers a frame that the client has not asked for. */
+export function push(socket, frame) {
+  socket.onmessage({ data: JSON.stringify(frame) });
+}
