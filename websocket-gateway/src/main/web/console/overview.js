@@ -18,6 +18,7 @@ const REASONS = 3;
 export async function overview(page) {
   page.trail(['Overview']);
   const tiles = h('div', { class: 'tiles' });
+  const overload = h('div', { role: 'status' });
   const late = h('div');
   const largest = h('tbody');
   const topics = h('section', { class: 'card' }, h('header', null, h('h2', null, 'Largest topics'), h('a', { href: '#/topics' }, 'All topics')),
@@ -28,7 +29,7 @@ export async function overview(page) {
   let traffic = null;
   let found = null;
   let groups = null;
-  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
+  put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, overload, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
 
   function draw() {
     refresh(tiles,
@@ -42,6 +43,7 @@ export async function overview(page) {
     page.every(2_000, async () => {
       [cluster, traffic] = await Promise.all([api('cluster', { signal: page.signal }), api('traffic', { query: { points: 152 }, signal: page.signal })]);
       nodes.draw(cluster, traffic);
+      refresh(overload, traffic.overload && h('section', { class: 'card' }, h('p', { class: 'why' }, badge('at its limit', 'warn'), ' This node slows producers down: ', traffic.overload.reason)));
       draw();
     });
   }

@@ -151,8 +151,11 @@ final class ClusterPages {
                         .add(Math.round(point.bytesOut()))
                         .add(Math.round(point.requests()))
                         .add(point.connections())));
-        return Future.succeededFuture(
-                new JsonObject().put("intervalMs", Traffic.INTERVAL_MS).put("points", points));
+        JsonObject json =
+                new JsonObject().put("intervalMs", Traffic.INTERVAL_MS).put("points", points);
+        traffic.overload()
+                .ifPresent(it -> json.put("overload", JsonObject.of("cause", it.cause(), "reason", it.reason())));
+        return Future.succeededFuture(json);
     }
 
     private static void requireDescribe(AdminCall ask) {

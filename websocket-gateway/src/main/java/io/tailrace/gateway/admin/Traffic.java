@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** The node's recent traffic, for the console's charts: one point per {@link #INTERVAL_MS}, for half an hour. Thread-safe. */
@@ -15,6 +16,7 @@ public final class Traffic {
     private static final int MOST = 900;
 
     private final Supplier<Totals> totals;
+    private final Supplier<Optional<Overload>> overload;
     private final Deque<Point> points = new ArrayDeque<>();
     private Totals last;
     private long lastMs;
@@ -25,8 +27,17 @@ public final class Traffic {
     /** Rates per second, and the number of open connections. */
     public record Point(long timeMs, double bytesIn, double bytesOut, double requests, long connections) {}
 
-    public Traffic(Supplier<Totals> totals) {
+    /**
+     * Why the node slows producers down.
+     *
+     * @param cause a label for programs, such as {@code cpu}
+     * @param reason a clause for people
+     */
+    public record Overload(String cause, String reason) {}
+
+    public Traffic(Supplier<Totals> totals, Supplier<Optional<Overload>> overload) {
         this.totals = totals;
+        this.overload = overload;
         this.last = totals.get();
         this.lastMs = System.currentTimeMillis();
     }
@@ -47,6 +58,11 @@ public final class Traffic {
         }
         last = now;
         lastMs = nowMs;
+    }
+
+    /** Returns empty while the node is below its limit. */
+    public Optional<Overload> overload() {
+        return overload.get();
     }
 
     /** Oldest first. */
