@@ -264,7 +264,9 @@ public final class Broker {
     }
 
     private Future<OptionalInt> startGateway(KafkaWebSockets kafka) {
-        Traffic traffic = new Traffic(metrics.listeners()::totals);
+        Traffic traffic = new Traffic(metrics.listeners()::totals, () -> metrics.logs()
+                .overload()
+                .map(it -> new Traffic.Overload(it.cause().label(), it.reason())));
         Metronome.setPeriodic(vertx, Traffic.INTERVAL_MS, traffic::tick);
         MetadataView view = metadata.view();
         int nodeId = config.node().id();
