@@ -114,6 +114,13 @@ groups:
         annotations:
           summary: "The newest point of the backup is {{ $value | humanizeDuration }} old; tailrace backup status shows why"
 
+      - alert: TailraceMirrorHasProblems
+        expr: max by (job) (tailrace_mirror_problems) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror does not copy everything; tailrace mirror status shows why"
+
       - alert: TailraceFilesRunOut
         expr: process_files_open_files / process_files_max_files > 0.9
         for: 5m
