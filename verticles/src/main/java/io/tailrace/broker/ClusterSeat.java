@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker;
 
+import io.tailrace.broker.backup.restore.RestoreNote;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ClusterConfig;
 import io.tailrace.broker.controller.MetaProperties;
@@ -77,6 +78,9 @@ final class ClusterSeat {
         formation.onGreeting(membership::greeted);
         if (!config.node().stores()) {
             formation.onlyObserve();
+        }
+        if (RestoreNote.exists(config.metadata().dir())) {
+            formation.restored();
         }
         QuorumTransport transport = new QuorumTransport(peers, formation::addressOf);
         return vertx.deployVerticle(peers)

@@ -137,6 +137,13 @@ public final class ClusterFormation {
         observes = true;
     }
 
+    /** This node was just restored from a backup, so it does not wait for all founders. Call this before {@link #identify}. */
+    public void restored() {
+        synchronized (vote) {
+            vote.restored();
+        }
+    }
+
     /** Returns why this node is not ready, if another cluster serves at its configured addresses. From any thread. */
     public Optional<String> conflict() {
         return foreign.conflict();

@@ -58,7 +58,7 @@ final class FormationVote {
     }
 
     private final int nodeId;
-    private final Founders founders;
+    private Founders founders;
     private int consentedTo = -1;
     private long consentedMs;
     private boolean begun;
@@ -66,6 +66,11 @@ final class FormationVote {
     FormationVote(int nodeId, Founders founders) {
         this.nodeId = nodeId;
         this.founders = founders;
+    }
+
+    /** See {@link Founders#anyMajority}. */
+    void restored() {
+        founders = founders.anyMajority();
     }
 
     /** Returns true if this node, which has no data, consents that the candidate begins the cluster. */

@@ -38,6 +38,14 @@ record Founders(List<PeerAddress> addresses, int minNodes, int maxId) {
                 : new Founders(listed.stream().limit(beginNodes).toList(), beginNodes, Integer.MAX_VALUE);
     }
 
+    /**
+     * Returns the rule for a node that was just restored from a backup: any majority begins. An operator has emptied and
+     * restored these nodes, and a node that was not restored must not be needed, as it would begin an empty cluster.
+     */
+    Founders anyMajority() {
+        return new Founders(List.of(), Math.max(addresses.size(), minNodes) / 2 + 1, Integer.MAX_VALUE);
+    }
+
     boolean includes(int nodeId) {
         return nodeId <= maxId;
     }

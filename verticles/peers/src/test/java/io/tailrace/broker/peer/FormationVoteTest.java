@@ -52,6 +52,16 @@ class FormationVoteTest {
     }
 
     @Test
+    void aRestoredNodeBeginsWithAMajority() {
+        FormationVote vote = new FormationVote(2, Founders.of(THREE, address(2), 0));
+        vote.restored();
+
+        assertWaits(vote.verdict(new Round(List.of(), List.of(address(1), address(3)), true, 0), 0), "only 1 of 2");
+        assertThat(vote.verdict(new Round(List.of(blank(3, true)), List.of(address(1)), true, 0), 0))
+                .isEqualTo(new Verdict.Begin());
+    }
+
+    @Test
     void aNodeAloneBeginsAtOnce() {
         assertThat(verdict(1, List.of(), 0)).isEqualTo(new Verdict.Begin());
     }

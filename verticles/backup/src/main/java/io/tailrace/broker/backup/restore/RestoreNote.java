@@ -29,6 +29,11 @@ public final class RestoreNote {
         SyncedFile.write(dir.resolve(FILE), ImageSnapshot.encode(image));
     }
 
+    /** Returns true from the start of a restore until the node has joined its cluster. */
+    public static boolean exists(Path dir) {
+        return Files.exists(dir.resolve(FILE));
+    }
+
     /**
      * The first records of the metadata log; none unless the node was just restored.
      *
