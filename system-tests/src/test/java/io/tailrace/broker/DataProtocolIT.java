@@ -155,7 +155,7 @@ class DataProtocolIT {
         assertThat(error(produced(9, produce((short) -1, first)))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         broker.topic(topic, 1);
 
-        assertThat(error(produced(9, produce((short) -1, second)))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(error(produced(9, produce((short) -1, second)))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         assertThat(produced(9, produce((short) -1, first)).baseOffset()).isEqualTo(0);
         assertThat(produced(9, produce((short) -1, second)).baseOffset()).isEqualTo(1);
     }

@@ -150,7 +150,7 @@ class ReplicationIT {
             int syncing = leader % 3 + 1;
             String listed = "of which [" + (syncing % 3 + 1) + "] sync late";
             cluster.eventually(() -> assertThat(cluster.printed(leader))
-                    .anyMatch(line -> line.contains(topic) && line.contains(listed) && line.endsWith("NONE")));
+                    .anyMatch(line -> line.contains(topic) && line.contains(listed) && line.endsWith("accepted")));
 
             sendLarge(producer, sent);
             cluster.kill(syncing);

@@ -96,7 +96,8 @@ final class ConsoleIT {
             filter.clear();
             filter.sendKeys("key:a json.from:\"a Kafka client\"" + Keys.ENTER);
             browser.until(
-                    "the one with that field", () -> browser.shows("1 shown of 2 read") && browser.shows("a Kafka"));
+                    "the one with that field, found by the index of keys",
+                    () -> browser.shows("1 shown of 1 read") && browser.shows("a Kafka"));
             browser.named("button", "Oldest").click();
             browser.until("the same, oldest first", () -> browser.shows("1 shown of 2 read"));
             browser.picture("filtered");
