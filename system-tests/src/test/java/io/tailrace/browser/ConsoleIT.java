@@ -99,7 +99,7 @@ final class ConsoleIT {
                     "the one with that field, found by the index of keys",
                     () -> browser.shows("1 shown of 1 read") && browser.shows("a Kafka"));
             browser.named("button", "Oldest").click();
-            browser.until("the same, oldest first", () -> browser.shows("1 shown of 2 read"));
+            browser.until("the same, oldest first", () -> browser.shows("1 shown of 1 read"));
             browser.picture("filtered");
             browser.open(node.web() + "#/");
             browser.named("h2", "Brokers");
