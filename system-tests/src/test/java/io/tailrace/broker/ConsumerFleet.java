@@ -24,6 +24,7 @@ import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -296,7 +297,7 @@ final class ConsumerFleet implements AutoCloseable {
                 consumer.subscribe(List.of(topic), this);
             }
             while (!ending) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
+                for (ConsumerRecord<byte[], byte[]> record : poll()) {
                     take(record);
                 }
                 if (!ending) {
@@ -308,6 +309,24 @@ final class ConsumerFleet implements AutoCloseable {
                     : CloseOptions.GroupMembershipOperation.REMAIN_IN_GROUP;
             consumer.close(CloseOptions.groupMembershipOperation(operation));
             owners.values().removeIf(owner -> owner == this);
+        }
+
+        /**
+         * The stock client of the consumer protocol has a race (seen in 4.4.0): FetchCollector checks a partition's
+         * position and advances it later, while the network thread may invalidate it for a new leader epoch. The poll
+         * then throws and drops its records, so the member continues from its last commit.
+         */
+        private ConsumerRecords<byte[], byte[]> poll() {
+            try {
+                return consumer.poll(Duration.ofMillis(200));
+            } catch (IllegalStateException e) {
+                if (!"Cannot set a new position without a valid current position".equals(e.getMessage())) {
+                    throw e;
+                }
+                consumer.assignment()
+                        .forEach(partition -> consumer.seek(partition, committed.getOrDefault(partition, 0L)));
+                return ConsumerRecords.empty();
+            }
         }
 
         private void take(ConsumerRecord<byte[], byte[]> record) {
