@@ -44,7 +44,7 @@ interface FileParts {
     /** Pieces of a file, the end of which does not close it. */
     final class OpenChunks extends ChunkedNioFile {
 
-        private static final int CHUNK_BYTES = 64 * 1024;
+        static final int CHUNK_BYTES = 64 * 1024;
 
         OpenChunks(FileChannel file, long position, long count) throws IOException {
             super(file, position, count, CHUNK_BYTES);

@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.stream.ChunkedWriteHandler;
 
 /**
  * Writes encoded responses to a socket, and counts the bytes that the socket has not sent. One event loop uses it.
@@ -16,6 +17,12 @@ import io.netty.channel.socket.DuplexChannel;
  * <p>Netty does not count file regions, so this class counts responses with records itself.
  */
 final class ResponseOutlet {
+
+    /**
+     * Under TLS, records are read into memory until the channel is unwritable. A paused consumer holds that memory, so
+     * the mark leaves room for just one chunk and its TLS headers.
+     */
+    private static final int MAX_CHUNKED_QUEUE_BYTES = FileParts.OpenChunks.CHUNK_BYTES + 4096;
 
     private final ChannelHandlerContext channel;
     private final int queuedBytes;
@@ -40,7 +47,10 @@ final class ResponseOutlet {
         this.isBare = isBare;
         this.queuedBytes = queuedBytes;
         this.onDrained = onDrained;
-        channel.channel().config().setWriteBufferWaterMark(new WriteBufferWaterMark(queuedBytes / 2, queuedBytes));
+        int highMark = channel.pipeline().get(ChunkedWriteHandler.class) == null
+                ? queuedBytes
+                : Math.min(queuedBytes, MAX_CHUNKED_QUEUE_BYTES);
+        channel.channel().config().setWriteBufferWaterMark(new WriteBufferWaterMark(highMark / 2, highMark));
     }
 
     /** Whether the client reads fast enough for one more response, and the node has memory for it. */

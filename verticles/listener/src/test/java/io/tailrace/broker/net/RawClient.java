@@ -27,7 +27,11 @@ public final class RawClient implements AutoCloseable {
     private final DataInputStream in;
 
     public RawClient(int port) throws IOException {
-        socket = new Socket();
+        this(new Socket(), port);
+    }
+
+    RawClient(Socket socket, int port) throws IOException {
+        this.socket = socket;
         socket.setReceiveBufferSize(64 * 1024);
         socket.connect(new java.net.InetSocketAddress("127.0.0.1", port), PATIENCE_MS);
         socket.setTcpNoDelay(true);

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.net;
+
+import static io.tailrace.broker.net.ListenerFixture.api;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Future;
+import io.vertx.core.http.ClientAuth;
+import io.vertx.core.net.PfxOptions;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A consumer whose program is busy reads nothing for a while, in the middle of a large fetch. */
+final class PausedTlsConsumersTest {
+
+    private static final String PASSWORD = "changeit";
+    private static final int CONSUMERS = 12;
+    private static final int FETCH_BYTES = 8 << 20;
+
+    @TempDir
+    Path directory;
+
+    /** Memory is short from 2 MiB on, which two consumers with a full queue of 1 MiB would reach. */
+    @Test
+    void holdLittleMemoryAndStayConnected() throws Exception {
+        Path keys = createKeyStore();
+        SSLContext trusting = trusting(keys);
+        Path segment = Files.write(directory.resolve("segment"), new byte[FETCH_BYTES]);
+        List<RawClient> consumers = new ArrayList<>();
+        try (FileChannel file = FileChannel.open(segment);
+                ListenerFixture listener = start(keys, new ResponseMemory(4 << 20), file)) {
+            for (int i = 0; i < CONSUMERS; i++) {
+                consumers.add(new RawClient(trusting.getSocketFactory().createSocket(), listener.port()));
+            }
+            for (RawClient consumer : consumers) {
+                consumer.send(ApiKeys.FETCH, 12, 1, new FetchRequestData());
+            }
+
+            TimeUnit.SECONDS.sleep(3); // twice the pause that the listener allows while memory is short
+
+            for (RawClient consumer : consumers) {
+                assertThat(consumer.receive().remaining()).isGreaterThan(FETCH_BYTES);
+            }
+        } finally {
+            consumers.forEach(RawClient::close);
+        }
+    }
+
+    private record FileRecords(FileChannel file) implements SlicedRecords {
+        @Override
+        public int sizeInBytes() {
+            return FETCH_BYTES;
+        }
+
+        @Override
+        public void writeTo(SliceSink sink) {
+            sink.file(file, 0, FETCH_BYTES);
+        }
+
+        @Override
+        public void release() {}
+    }
+
+    private static ListenerFixture start(Path keys, ResponseMemory responses, FileChannel file) {
+        PfxOptions identity = new PfxOptions().setPath(keys.toString()).setPassword(PASSWORD);
+        ServerTls tls = new ServerTls(identity, Optional.empty(), ClientAuth.NONE, Set.of("TLSv1.3"), Set.of());
+        ListenerPorts plain = ListenerPorts.plain(RequestBudget.ofThisMachine());
+        ListenerPorts ports = new ListenerPorts(
+                new NodeMemory(plain.memory().frames(), plain.memory().heap(), responses),
+                plain.counts(),
+                plain.descriptors(),
+                plain.admission(),
+                plain.authenticators(),
+                plain.throttle(),
+                plain.metrics());
+        return ListenerFixture.start(
+                ListenerFixture.config().with(Optional.of(tls)), ports, api(ApiKeys.FETCH, (context, request) -> {
+                    FetchableTopicResponse topic = new FetchableTopicResponse().setTopic("t");
+                    topic.partitions().add(new PartitionData().setRecords(new FileRecords(file)));
+                    return Future.succeededFuture(new FetchResponseData().setResponses(List.of(topic)));
+                }));
+    }
+
+    private Path createKeyStore() throws Exception {
+        Path keys = directory.resolve("server.p12");
+        String keytool =
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+        List<String> command = new ArrayList<>(List.of(keytool, "-keystore", keys.toString(), "-storepass", PASSWORD));
+        command.addAll(List.of("-genkeypair -alias server -keyalg EC -dname CN=server".split(" ")));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        byte[] output = process.getInputStream().readAllBytes();
+        assertThat(process.waitFor()).as(new String(output, UTF_8)).isZero();
+        return keys;
+    }
+
+    private static SSLContext trusting(Path keys) throws Exception {
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(KeyStore.getInstance(keys.toFile(), PASSWORD.toCharArray()));
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trust.getTrustManagers(), null);
+        return context;
+    }
+}
