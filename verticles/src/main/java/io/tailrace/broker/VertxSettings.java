@@ -35,15 +35,15 @@ final class VertxSettings {
     /** A node that does not take a connection within this is not there. */
     private static final int BUS_CONNECT_MS = 2_000;
 
-    /** How long the answer to a trial of a connection may take. */
-    private static final long BUS_PONG_MS = 1_000;
-
-    /** A connection of the bus is closed when what was sent over it is not acknowledged for so long; the system sees to that where it can (Linux). */
+    /** Linux closes a connection of the bus whose bytes stay unacknowledged for this long. */
     private static final int BUS_SILENCE_MS = 3_000;
 
-    /** How often the bus tries each connection itself. Where the system looks, that is for hung processes only, to which it would wake idle nodes all the time. */
+    /**
+     * The interval of the bus's pings, and the timeout of a pong. A pong waits behind all earlier messages, and a late one
+     * closes the connection. So pings are rare and patient where the kernel detects silence.
+     */
     private static final long BUS_PING_MS =
-            Transport.EPOLL != null && Transport.EPOLL.available() ? 20_000 : BUS_SILENCE_MS - BUS_PONG_MS;
+            Transport.EPOLL != null && Transport.EPOLL.available() ? 20_000 : BUS_SILENCE_MS;
 
     /** A name may stand for more nodes than a moment ago, or a node have moved. Java's default is 30 s, and Vert.x' what the DNS server says: 10 minutes in Docker. */
     private static final String NAMES_CACHED = "networkaddress.cache.ttl";
@@ -86,7 +86,7 @@ final class VertxSettings {
                         .setConnectTimeout(BUS_CONNECT_MS)
                         .setTcpUserTimeout(BUS_SILENCE_MS)
                         .setClusterPingInterval(BUS_PING_MS)
-                        .setClusterPingReplyInterval(BUS_PONG_MS)
+                        .setClusterPingReplyInterval(BUS_PING_MS)
                         .setTcpNoDelay(true));
         OlderNodes older = new OlderNodes(
                 tls, config.bootstrap().stream().map(PeerAddress::membership).toList());

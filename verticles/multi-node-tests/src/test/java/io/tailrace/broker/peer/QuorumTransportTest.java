@@ -112,6 +112,21 @@ class QuorumTransportTest {
         assertThat(ended).isEmpty();
     }
 
+    @Test
+    void aLargeEntryMayTakeLongerThanAHeartbeat() throws Exception {
+        int port = FreePorts.one();
+        transport(port).start((kind, request) -> {
+            CompletableFuture.runAsync(() -> {}, CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS))
+                    .join();
+            return new byte[] {1};
+        });
+
+        byte[] response = transport().call(7, "127.0.0.1:" + port, Kind.APPEND_ENTRIES, new byte[1 << 20]);
+
+        assertThat(response).containsExactly(1);
+        assertThat(silent).isEmpty();
+    }
+
     /** As when its process ends: its incoming and outgoing connections close, and its port stops listening. */
     @Test
     void aNodeThatEndsIsNoticedFromBothEndsOfItsConnections() throws Exception {

@@ -39,6 +39,9 @@ public final class QuorumTransport implements PeerTransport {
 
     private static final long SNAPSHOT_TIMEOUT_MS = 15_000;
 
+    /** A request gets extra time for its transfer at this rate. Otherwise a slow link would repeat a large entry forever. */
+    private static final int MIN_BYTES_PER_MS = 50;
+
     /** So many requests in a row that a node does not answer are worth a line in the log: some seconds. */
     private static final int REPORTED_FAILURES = 10;
 
@@ -135,8 +138,8 @@ public final class QuorumTransport implements PeerTransport {
     public byte[] call(int nodeId, String address, Kind kind, byte[] request) throws IOException {
         PeerAddress to = placeOf(nodeId, address);
         asked.put(to, nodeId);
-        long timeoutMs =
-                switch (kind) {
+        long timeoutMs = request.length / MIN_BYTES_PER_MS
+                + switch (kind) {
                     case INSTALL_SNAPSHOT -> SNAPSHOT_TIMEOUT_MS;
                     case APPEND_ENTRIES -> APPEND_TIMEOUT_MS;
                     case REQUEST_VOTE, START_LEADER_ELECTION -> TIMEOUT_MS;
