@@ -16,7 +16,6 @@ import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.log.recovery.LoadedLog;
 import io.tailrace.log.recovery.LogCheckpoint;
 import io.tailrace.log.recovery.RestingLog;
-import io.tailrace.log.segment.Prefetch;
 import io.tailrace.log.segment.Segments;
 import io.tailrace.log.txn.AbortedTransaction;
 import java.nio.ByteBuffer;
@@ -197,11 +196,6 @@ public final class PartitionLog {
         }
     }
 
-    /** Returns the pages that {@link #read} will need, for another thread to load. The caller releases them. */
-    public Optional<Prefetch> prefetch(long offset, int maxBytes) {
-        return state.guarded(() -> Optional.ofNullable(segments().prefetch(offset, maxBytes)));
-    }
-
     /** The first record below {@code toExclusive} whose timestamp is at least {@code timestampMs}. */
     public Optional<TimestampedOffset> offsetForTimestamp(long timestampMs, long toExclusive) {
         long end = Math.min(toExclusive, logEndOffset());
@@ -213,7 +207,7 @@ public final class PartitionLog {
         return state.guarded(() -> TimeSearch.latest(segments(), logStartOffset()));
     }
 
-    private Segments segments() {
+    Segments segments() {
         state.used();
         return state.loaded().segments();
     }

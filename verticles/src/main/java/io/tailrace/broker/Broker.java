@@ -24,6 +24,7 @@ import io.tailrace.broker.log.PartitionLogVerticle;
 import io.tailrace.broker.log.ScrubVerticle;
 import io.tailrace.broker.log.ShardPorts;
 import io.tailrace.broker.log.ShardRules;
+import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.metrics.KafkaMBeans;
 import io.tailrace.broker.metrics.NodeMetrics;
 import io.tailrace.broker.metrics.Scrape;
@@ -342,7 +343,8 @@ public final class Broker {
                         new CleanerVerticle(
                                 bus,
                                 directories.disk(),
-                                () -> live.get().storage().cleaner().rules()),
+                                () -> live.get().storage().cleaner().rules(),
+                                new SyncPriority(metrics.logs())),
                         CleanerVerticle.options())
                 .onSuccess(this::cleaning);
     }
@@ -352,7 +354,9 @@ public final class Broker {
         if (!scrub.isEnabled()) {
             return Future.succeededFuture();
         }
-        return vertx.deployVerticle(new ScrubVerticle(bus, directories.disk(), scrub.rules()), ScrubVerticle.options())
+        return vertx.deployVerticle(
+                        new ScrubVerticle(bus, directories.disk(), scrub.rules(), new SyncPriority(metrics.logs())),
+                        ScrubVerticle.options())
                 .onSuccess(this::cleaning);
     }
 

@@ -34,6 +34,10 @@ public final class AbortedIndex {
         return isInFile;
     }
 
+    boolean isInMemory() {
+        return entries != null;
+    }
+
     public void append(AbortedTransaction entry) {
         loaded().append(entry);
         isChanged = true;

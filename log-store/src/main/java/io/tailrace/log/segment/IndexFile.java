@@ -119,10 +119,11 @@ final class IndexFile {
     }
 
     /** Returns a view of the entries for another thread. It holds a reference to the file. */
-    Prefetch.Index share() {
+    SegmentPrefetch.Index share() {
         ByteBuffer buffer = pending;
         byte[] waiting = buffer == null ? new byte[0] : Arrays.copyOf(buffer.array(), buffer.position());
-        return new Prefetch.Index(entriesInFile == 0 ? null : handle.share(), entriesInFile, ByteBuffer.wrap(waiting));
+        return new SegmentPrefetch.Index(
+                entriesInFile == 0 ? null : handle.share(), entryBytes, entriesInFile, ByteBuffer.wrap(waiting));
     }
 
     int entryBytes() {

@@ -358,24 +358,6 @@ public final class Segments {
         return null;
     }
 
-    /** Returns the pages that {@link #range} needs for these arguments, or null if the log has no such batch. Reads no file. */
-    public @Nullable Prefetch prefetch(long offset, int maxBytes) {
-        for (int i = Math.max(0, floor(offset)); i < segments.size(); i++) {
-            Segment segment = segments.get(i);
-            if (segment.sizeBytes() > 0 && offset < segment.endOffset()) {
-                SharedFile log = segment.log().share();
-                try {
-                    Prefetch.Index index = segment.offsets().file().share();
-                    return new Prefetch(log, segment.sizeBytes(), index, offset - segment.baseOffset(), maxBytes);
-                } catch (StorageException e) {
-                    log.release();
-                    throw e;
-                }
-            }
-        }
-        return null;
-    }
-
     /** Forgets the aborted transactions with markers at or above {@code offset}, before they are added again. */
     public void forgetAbortedFrom(long offset) {
         for (int i = Math.max(0, floor(offset)); i < segments.size(); i++) {

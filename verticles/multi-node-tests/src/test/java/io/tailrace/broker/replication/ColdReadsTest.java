@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,8 @@ class ColdReadsTest {
 
     private final TestController controller = new TestController();
     private final CompletableFuture<Void> diskResponds = new CompletableFuture<>();
+    private final Map<Path, BitSet> cached = new ConcurrentHashMap<>();
+    private final List<FailingDisk.Access> misses = new CopyOnWriteArrayList<>();
     private TestNode node;
 
     @AfterEach
@@ -43,23 +46,12 @@ class ColdReadsTest {
         node.close();
     }
 
+    /** The first read also loads the log. */
     @Test
     void onlyTheLoaderTouchesAPageFirst() {
         int records = 1_500;
         PartitionKey key = PartitionKey.of(fillAndRestart(records), 0);
-        await(node.fetch(key, 0)).results().getFirst().records().release(); // loads the log's state
-        Map<Path, BitSet> cached = new ConcurrentHashMap<>();
-        List<FailingDisk.Access> misses = new CopyOnWriteArrayList<>();
-        node.disk().onRead(access -> {
-            BitSet pages = cached.computeIfAbsent(access.file(), file -> new BitSet());
-            int first = (int) (access.position() / PAGE_BYTES);
-            int end = (int) Math.ceilDiv(access.position() + access.bytes(), PAGE_BYTES);
-            if (isLoader()) {
-                pages.set(first, end);
-            } else if (pages.nextClearBit(first) < end) {
-                misses.add(access);
-            }
-        });
+        watchPages();
 
         for (long offset : new Random(1).longs(200, 0, records).toArray()) {
             cached.clear();
@@ -71,6 +63,36 @@ class ColdReadsTest {
             assertThat(found.baseOffset()).isEqualTo(offset);
             assertThat(misses).as("offset %d", offset).isEmpty();
         }
+    }
+
+    @Test
+    void onlyTheLoaderTouchesAPageFirstInASearchByTime() {
+        long startMs = System.currentTimeMillis();
+        PartitionKey key = PartitionKey.of(fillAndRestart(1_500), 0);
+        watchPages();
+
+        long lastMs = node.search(key, ListOffsetsRequest.MAX_TIMESTAMP).timestamp();
+        assertThat(misses).isEmpty();
+        for (long timeMs : new Random(1).longs(100, startMs, lastMs + 1).toArray()) {
+            cached.clear();
+
+            assertThat(node.search(key, timeMs).timestamp()).isGreaterThanOrEqualTo(timeMs);
+            assertThat(misses).as("%d ms before the end", lastMs - timeMs).isEmpty();
+        }
+    }
+
+    /** Records each access of another thread to a page that the loader has not loaded. */
+    private void watchPages() {
+        node.disk().onRead(access -> {
+            BitSet pages = cached.computeIfAbsent(access.file(), file -> new BitSet());
+            int first = (int) (access.position() / PAGE_BYTES);
+            int end = (int) Math.ceilDiv(access.position() + access.bytes(), PAGE_BYTES);
+            if (isLoader()) {
+                pages.set(first, end);
+            } else if (pages.nextClearBit(first) < end) {
+                misses.add(access);
+            }
+        });
     }
 
     @Test

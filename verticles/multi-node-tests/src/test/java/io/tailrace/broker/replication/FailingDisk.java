@@ -21,7 +21,7 @@ final class FailingDisk implements Disk {
     private volatile Path unsynced = failed;
     private volatile Path crowded = failed;
 
-    /** A read or load of a segment or an offset index. */
+    /** A read or load of a segment or an index. */
     record Access(Path file, long position, long bytes) {}
 
     private volatile Consumer<Access> reads = access -> {};
@@ -79,7 +79,7 @@ final class FailingDisk implements Disk {
 
             @Override
             public int read(ByteBuffer target, long position) {
-                if (file.toString().endsWith(".log") || file.toString().endsWith(".index")) {
+                if (file.toString().endsWith(".log") || file.toString().endsWith("index")) {
                     reads.accept(new Access(file, position, target.remaining()));
                 }
                 return opened.read(target, position);

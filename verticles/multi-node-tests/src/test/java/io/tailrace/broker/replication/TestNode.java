@@ -10,6 +10,7 @@ import io.tailrace.broker.log.ScrubRules;
 import io.tailrace.broker.log.ScrubVerticle;
 import io.tailrace.broker.log.ShardPorts;
 import io.tailrace.broker.log.ShardRules;
+import io.tailrace.broker.log.SyncPriority;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerSecret;
 import io.tailrace.broker.peer.PeerVerticle;
@@ -20,6 +21,7 @@ import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.LogRequest;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
@@ -147,7 +149,8 @@ final class TestNode implements AutoCloseable {
     /** Looks for rot all the time. */
     void scrub() {
         deployed.add(await(vertx.deployVerticle(
-                new ScrubVerticle(bus, disk, new ScrubRules(100, 100 << 20)), ScrubVerticle.options())));
+                new ScrubVerticle(bus, disk, new ScrubRules(100, 100 << 20), new SyncPriority(LogMetrics.none())),
+                ScrubVerticle.options())));
     }
 
     /** Two, so that a node outlives the loss of one. */
@@ -190,7 +193,8 @@ final class TestNode implements AutoCloseable {
 
     /** Appends one record with acks=1, and returns at once. */
     Future<Append.Reply> send(PartitionKey partition, int bytes) {
-        ByteBuffer records = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[bytes]))
+        ByteBuffer records = MemoryRecords.withRecords(
+                        Compression.NONE, new SimpleRecord(System.currentTimeMillis(), new byte[bytes]))
                 .buffer();
         Append append = new Append(
                 Append.Origin.CLIENT, (short) 1, Long.MAX_VALUE, List.of(new Append.Part(partition, -1, records)), 1);
@@ -200,6 +204,13 @@ final class TestNode implements AutoCloseable {
     /** Reads as a consumer, and returns at once. */
     Future<Read.Reply> fetch(PartitionKey partition, long offset) {
         return bus.ask(bus.shardOf(partition), read(partition, offset, false, 0));
+    }
+
+    /** Looks up the first offset at or after a time. */
+    ListOffsets.Result search(PartitionKey partition, long timestampMs) {
+        ListOffsets request =
+                new ListOffsets(Isolation.READ_UNCOMMITTED, List.of(new ListOffsets.Part(partition, -1, timestampMs)));
+        return await(bus.ask(bus.shardOf(partition), request)).results().getFirst();
     }
 
     /** Deletes what is below the offset. */

@@ -45,6 +45,7 @@ public final class CleanerVerticle extends VerticleBase {
 
     private final Bus bus;
     private final Disk disk;
+    private final SyncPriority priority;
     private final Supplier<CleanerRules> rules;
     private final Set<PartitionKey> givenUp = new HashSet<>();
     private @Nullable OffsetMap map;
@@ -53,7 +54,8 @@ public final class CleanerVerticle extends VerticleBase {
     private boolean stopping;
 
     /** @param rules as they are now: they may change while the node runs */
-    public CleanerVerticle(Bus bus, Disk disk, Supplier<CleanerRules> rules) {
+    public CleanerVerticle(Bus bus, Disk disk, Supplier<CleanerRules> rules, SyncPriority priority) {
+        this.priority = priority;
         this.bus = bus;
         this.disk = disk;
         this.rules = rules;
@@ -139,9 +141,10 @@ public final class CleanerVerticle extends VerticleBase {
             giveUp(chosen.partition(), damaged);
             return;
         }
-        double pauseMs = STEP_BYTES / rules.get().maxBytesPerSecond() * 1e3 - (System.nanoTime() - startNs) / 1e6;
+        long pauseMs = priority.pauseMs(
+                System.nanoTime() - startNs, STEP_BYTES, rules.get().maxBytesPerSecond());
         if (pauseMs >= 1) {
-            vertx.setTimer((long) pauseMs, paused -> step(chosen));
+            vertx.setTimer(pauseMs, paused -> step(chosen));
         } else {
             context.runOnContext(again -> step(chosen));
         }

@@ -3,7 +3,12 @@ package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
 import io.tailrace.broker.bus.Call.Replies;
+import io.tailrace.cluster.bus.Isolation;
+import io.tailrace.cluster.bus.ListOffsets;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.bus.Read;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.log.Prefetches;
 import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.segment.Prefetch;
 import io.vertx.core.Context;
@@ -13,7 +18,12 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +40,7 @@ final class ColdReads {
     interface Shard {
         /** Returns the partition, which is opened again if it was closed meanwhile, or null. */
         @Nullable
-        HostedPartition find(Read.Part part);
+        HostedPartition find(PartitionKey partition);
 
         /** Sends the replies. */
         void endTurn();
@@ -65,9 +75,20 @@ final class ColdReads {
 
     /** @param hosted null where the partition is absent */
     void answer(Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+        answer(call, request, hosted, verdicts, true);
+    }
+
+    /** @param mayLoadLogs true in the first round, which prepares unloaded logs; the second one loads their records */
+    private void answer(
+            Call<?> call,
+            Read request,
+            @Nullable HostedPartition[] hosted,
+            ReadVerdict[] verdicts,
+            boolean mayLoadLogs) {
         List<Prefetch> pages = new ArrayList<>(0);
         BitSet postponed = new BitSet(0);
         long budget = request.budget().remaining();
+        boolean hasUnloaded = false;
         for (int i = 0; i < hosted.length; i++) {
             HostedPartition partition = hosted[i];
             Read.Part part = request.parts().get(i);
@@ -80,62 +101,104 @@ final class ColdReads {
             if (bytes == 0) {
                 continue;
             }
-            if (pages.isEmpty() || (budget > 0 && pages.size() < MAX_COLD_PARTS)) {
-                prefetch(partition, part, (int) Math.min(budget, part.maxBytes()), pages);
-                budget = Math.max(0, budget - bytes);
-            } else {
+            if (!pages.isEmpty() && (budget == 0 || pages.size() >= MAX_COLD_PARTS)) {
                 postponed.set(i);
+                continue;
             }
+            if (mayLoadLogs && !partition.log().isInMemory()) {
+                hasUnloaded = true;
+                Prefetches.ofUnloaded(partition.log()).ifPresent(pages::add);
+            } else {
+                int maxBytes = (int) Math.min(budget, part.maxBytes());
+                boolean withAborted = request.isolation() == Isolation.READ_COMMITTED;
+                add(pages, () -> Prefetches.ofRead(partition.log(), part.fetchOffset(), maxBytes, withAborted));
+            }
+            budget = Math.max(0, budget - bytes);
         }
         if (pages.isEmpty()) {
             replies.reply(call, reader.read(request, hosted, verdicts, postponed));
             return;
         }
-        Promise<Void> answered = Promise.promise();
-        loading.add(answered.future());
-        loader.load(pages)
-                .onComplete(loaded -> context.runOnContext(resumed -> {
-                    try {
-                        resume(call, request, hosted, verdicts, postponed);
-                    } finally {
-                        loading.remove(answered.future());
-                        answered.complete();
-                    }
-                }));
+        boolean repeats = hasUnloaded;
+        load(call, pages, () -> {
+            judgeAgain(request, hosted, verdicts);
+            if (repeats) {
+                answer(call, request, hosted, verdicts, false);
+            } else {
+                replies.reply(call, reader.read(request, hosted, verdicts, postponed));
+            }
+        });
     }
 
-    private void prefetch(HostedPartition partition, Read.Part part, int maxBytes, List<Prefetch> pages) {
+    /** Runs {@code search} on the shard when the pages for the request's searches by time are loaded. */
+    void beforeSearch(Call<?> call, ListOffsets request, Runnable search) {
+        load(
+                call,
+                pagesOf(request, (log, timestampMs) -> Prefetches.ofUnloaded(log)),
+                () -> load(call, pagesOf(request, Prefetches::ofSearch), search));
+    }
+
+    private List<Prefetch> pagesOf(ListOffsets request, BiFunction<PartitionLog, Long, Optional<Prefetch>> find) {
+        List<Prefetch> pages = new ArrayList<>(0);
+        for (ListOffsets.Part part : request.parts()) {
+            boolean searches = part.timestamp() >= 0 || part.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP;
+            HostedPartition partition = searches && pages.size() < MAX_COLD_PARTS ? shard.find(part.partition()) : null;
+            if (partition != null) {
+                add(pages, () -> find.apply(partition.log(), part.timestamp()));
+            }
+        }
+        return pages;
+    }
+
+    private void add(List<Prefetch> pages, Supplier<Optional<Prefetch>> find) {
         try {
             reader.makeRoom(pages.size());
-            partition.log().prefetch(part.fetchOffset(), maxBytes).ifPresent(pages::add);
+            find.get().ifPresent(pages::add);
         } catch (StorageException offline) {
             // The read that follows returns the error.
         }
     }
 
-    private void resume(
-            Call<?> call, Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts, BitSet postponed) {
-        try {
-            for (int i = 0; i < hosted.length; i++) {
-                HostedPartition before = hosted[i];
-                if (before != null && verdicts[i] instanceof ReadVerdict.Served) {
-                    Read.Part part = request.parts().get(i);
-                    HostedPartition now = shard.find(part);
-                    hosted[i] = now == null ? before : now;
-                    verdicts[i] = reader.judge(now == null ? before : now, part, request);
-                }
+    private void load(Call<?> call, List<Prefetch> pages, Runnable next) {
+        if (pages.isEmpty()) {
+            next.run();
+            return;
+        }
+        Promise<Void> resumed = Promise.promise();
+        loading.add(resumed.future());
+        loader.load(pages)
+                .onComplete(loaded -> context.runOnContext(ignored -> {
+                    try {
+                        next.run();
+                    } catch (RuntimeException bug) {
+                        replies.fail(call, bug);
+                        throw bug;
+                    } finally {
+                        shard.endTurn();
+                        loading.remove(resumed.future());
+                        resumed.complete();
+                    }
+                }));
+    }
+
+    private void judgeAgain(Read request, @Nullable HostedPartition[] hosted, ReadVerdict[] verdicts) {
+        for (int i = 0; i < hosted.length; i++) {
+            HostedPartition before = hosted[i];
+            if (before != null && verdicts[i] instanceof ReadVerdict.Served) {
+                Read.Part part = request.parts().get(i);
+                HostedPartition now = Objects.requireNonNullElse(shard.find(part.partition()), before);
+                hosted[i] = now;
+                verdicts[i] = reader.judge(now, part, request);
             }
-            replies.reply(call, reader.read(request, hosted, verdicts, postponed));
-        } catch (RuntimeException bug) {
-            replies.fail(call, bug);
-            throw bug;
-        } finally {
-            shard.endTurn();
         }
     }
 
     /** Completes when all reads are answered. No further read may begin. */
     Future<?> close() {
-        return Future.join(List.copyOf(loading)).onComplete(answered -> loader.close());
+        if (loading.isEmpty()) {
+            loader.close();
+            return Future.succeededFuture();
+        }
+        return Future.join(List.copyOf(loading)).compose(resumed -> close()); // a read may have begun its second round
     }
 }

@@ -10,7 +10,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,8 +17,7 @@ import org.slf4j.LoggerFactory;
  * The thread on which a shard's cold reads wait for the disk. Reads take turns in small steps, so a sync queues behind
  * one step at most, and a short read does not wait for a long one.
  *
- * <p>While the node has syncs to do, the thread pauses after each step that had to wait. A volume with a rate limit
- * otherwise has no credit left for them.
+ * <p>While the node has syncs to do, the thread pauses after each step that had to wait ({@link SyncPriority}).
  */
 final class PageLoader {
 
@@ -27,23 +25,14 @@ final class PageLoader {
 
     private static final int STEP_BYTES = 256 << 10;
 
-    /** A faster step came from the page cache, or from a disk that is far from its limit. */
-    private static final long SLOW_STEP_NANOS = 1_000_000;
-
-    /** The pause is this part of the step's time. */
-    private static final int PAUSE_DIVISOR = 4;
-
-    private static final long MAX_PAUSE_NANOS = 50_000_000;
-
     private final ScheduledExecutorService thread;
-    private final BooleanSupplier hasSyncs;
+    private final SyncPriority priority;
 
     /** The loader's thread only. */
     private long pauseEndNanos = System.nanoTime();
 
-    /** @param hasSyncs returns true while producers write to this node; called on the loader's thread */
-    PageLoader(int shard, BooleanSupplier hasSyncs) {
-        this.hasSyncs = hasSyncs;
+    PageLoader(int shard, SyncPriority priority) {
+        this.priority = priority;
         this.thread = new ScheduledThreadPoolExecutor(
                 1, Thread.ofPlatform().daemon().name("tailrace-read-" + shard).factory());
     }
@@ -61,9 +50,7 @@ final class PageLoader {
         if (startNanos - pauseEndNanos >= 0) {
             advance(remaining);
             long nanos = System.nanoTime() - startNanos;
-            if (nanos > SLOW_STEP_NANOS && hasSyncs.getAsBoolean()) {
-                pauseEndNanos = startNanos + nanos + Math.min(MAX_PAUSE_NANOS, nanos / PAUSE_DIVISOR);
-            }
+            pauseEndNanos = startNanos + nanos + priority.pauseNanos(nanos);
         }
         if (remaining.isEmpty()) {
             loaded.complete();

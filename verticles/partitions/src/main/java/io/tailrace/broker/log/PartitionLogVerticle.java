@@ -124,11 +124,11 @@ public final class PartitionLogVerticle extends VerticleBase {
         ReplicaWindows windows = new ReplicaWindows(rules.nodeId(), rules.replicaLagMaxMs());
         PartitionReader reader = new PartitionReader(shardLog, ports.inTouch(), rules.followersServe(), windows);
         TouchedPartitions touched = new TouchedPartitions(recent);
-        PageLoader loader = new PageLoader(shard, ports.meters()::hasRecentSyncs);
+        PageLoader loader = new PageLoader(shard, new SyncPriority(ports.meters()));
         coldReads = new ColdReads(context, replies, reader, recent, loader, new ColdReads.Shard() {
             @Override
-            public @Nullable HostedPartition find(Read.Part part) {
-                return partitions.find(part.partition(), System.currentTimeMillis());
+            public @Nullable HostedPartition find(PartitionKey partition) {
+                return partitions.find(partition, System.currentTimeMillis());
             }
 
             @Override
@@ -260,7 +260,8 @@ public final class PartitionLogVerticle extends VerticleBase {
             case BeginVerification begin -> replies.reply(call, lookups.beginVerification(begin, nowMs));
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);
-            case ListOffsets list -> offsets.onListOffsets(call, list, nowMs);
+            case ListOffsets list ->
+                coldReads.beforeSearch(call, list, () -> offsets.onListOffsets(call, list, System.currentTimeMillis()));
             case FindEpochEnds end -> replies.reply(call, lookups.epochEnd(end, nowMs));
             case DeleteRecords delete -> deletions.onDelete(call, delete, partitions, nowMs);
             case DescribeProducers describe -> replies.reply(call, lookups.describeProducers(describe, nowMs));

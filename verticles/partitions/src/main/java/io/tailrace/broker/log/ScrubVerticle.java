@@ -53,6 +53,7 @@ public final class ScrubVerticle extends VerticleBase {
 
     private final Bus bus;
     private final Disk disk;
+    private final SyncPriority priority;
     private final ScrubRules rules;
     private final ArrayDeque<Found> round = new ArrayDeque<>();
     private final PendingAnswers pending = new PendingAnswers();
@@ -61,7 +62,8 @@ public final class ScrubVerticle extends VerticleBase {
     private int roundLogs;
     private boolean stopping;
 
-    public ScrubVerticle(Bus bus, Disk disk, ScrubRules rules) {
+    public ScrubVerticle(Bus bus, Disk disk, ScrubRules rules, SyncPriority priority) {
+        this.priority = priority;
         this.bus = bus;
         this.disk = disk;
         this.rules = rules;
@@ -143,7 +145,7 @@ public final class ScrubVerticle extends VerticleBase {
         }
         long bytes = begun.bytesRead() - before;
         roundBytes += bytes;
-        long pauseMs = (long) (1e3 * bytes / rules.maxBytesPerSecond() - (System.nanoTime() - startNs) / 1e6);
+        long pauseMs = priority.pauseMs(System.nanoTime() - startNs, bytes, rules.maxBytesPerSecond());
         if (done) {
             begun.close();
             scrub = null;

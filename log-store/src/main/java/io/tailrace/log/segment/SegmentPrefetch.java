@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.log.segment;
+
+import io.tailrace.log.disk.SharedFile;
+import io.tailrace.log.disk.StorageException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the index pages and batches for one read or one search by time. It holds its own references to the files, and a
+ * copy of the index entries that are only in memory.
+ */
+public final class SegmentPrefetch implements Prefetch {
+
+    /** The read looks at the header after its last batch, through a window of one page. */
+    private static final int MARGIN_BYTES = 8192;
+
+    /** Bounds the work where index entries are far apart. */
+    private static final int MAX_EXTRA_BYTES = 16 << 20;
+
+    /** A read needs the aborted transactions of its segment, and often those of the next one that has any. */
+    private static final int MAX_ABORTED_INDEXES = 2;
+
+    /**
+     * An index of the segment.
+     *
+     * @param file null if all entries are in memory
+     * @param pending the entries after those of the file
+     */
+    record Index(@Nullable SharedFile file, int entryBytes, int entriesInFile, ByteBuffer pending) {
+
+        int count() {
+            return entriesInFile + pending.limit() / entryBytes;
+        }
+
+        ByteBuffer entry(int entry) {
+            if (file == null || entry >= entriesInFile) {
+                return pending.slice((entry - entriesInFile) * entryBytes, entryBytes);
+            }
+            // The shard reads whole index pages, and its search visits the same ones.
+            int perPage = IndexPage.PAGE_BYTES / entryBytes;
+            ByteBuffer page = ByteBuffer.allocate(IndexPage.PAGE_BYTES);
+            file.file().read(page, (long) (entry / perPage) * IndexPage.PAGE_BYTES);
+            return page.slice(entry % perPage * entryBytes, entryBytes);
+        }
+    }
+
+    private final List<SharedFile> held = new ArrayList<>();
+    private final ArrayDeque<SharedFile> abortedIndexes = new ArrayDeque<>();
+    private final SharedFile log;
+    private final long segmentBytes;
+    private final Index offsets;
+    private final @Nullable Index times;
+    private final long timestampMs;
+    private final long relativeOffset;
+    private final int maxBytes;
+    private long position = -1;
+    private long end;
+
+    /** @param timestampMs the time to search for, or -1 for a read */
+    private SegmentPrefetch(Segment segment, long offset, int maxBytes, long timestampMs, List<AbortedIndex> aborted) {
+        this.segmentBytes = segment.sizeBytes();
+        this.relativeOffset = offset - segment.baseOffset();
+        this.maxBytes = maxBytes;
+        this.timestampMs = timestampMs;
+        try {
+            this.log = hold(segment.log().share());
+            this.offsets = hold(segment.offsets().file().share());
+            this.times = timestampMs < 0 ? null : hold(segment.times().file().share());
+            aborted.forEach(index -> abortedIndexes.add(hold(index.handle().share())));
+        } catch (StorageException e) {
+            release();
+            throw e;
+        }
+    }
+
+    /** Returns the pages that {@link Segments#range} needs, or null if the log has no such batch. Reads no file. */
+    public static @Nullable Prefetch ofRead(Segments segments, long offset, int maxBytes, boolean withAborted) {
+        List<Segment> all = segments.all();
+        for (int i = Math.max(0, segments.floor(offset)); i < all.size(); i++) {
+            Segment segment = all.get(i);
+            if (segment.sizeBytes() > 0 && offset < segment.endOffset()) {
+                List<AbortedIndex> aborted = withAborted ? unreadAborted(all.subList(i, all.size())) : List.of();
+                return new SegmentPrefetch(segment, offset, maxBytes, -1, aborted);
+            }
+        }
+        return null;
+    }
+
+    /** Returns the pages that a search for that time needs, or null if no segment reaches it. Reads no file. */
+    public static @Nullable Prefetch ofSearch(Segments segments, long timestampMs, long fromOffset) {
+        for (Segment segment : segments.all()) {
+            if (segment.sizeBytes() > 0
+                    && segment.maxTimestampMs() >= timestampMs
+                    && segment.endOffset() > fromOffset) {
+                return new SegmentPrefetch(segment, fromOffset, 0, timestampMs, List.of());
+            }
+        }
+        return null;
+    }
+
+    private static List<AbortedIndex> unreadAborted(List<Segment> segments) {
+        return segments.stream()
+                .map(Segment::aborted)
+                .filter(AbortedIndex::isInFile)
+                .limit(MAX_ABORTED_INDEXES)
+                .filter(index -> !index.isInMemory())
+                .toList();
+    }
+
+    private SharedFile hold(SharedFile file) {
+        held.add(file);
+        return file;
+    }
+
+    private Index hold(Index index) {
+        if (index.file != null) {
+            held.add(index.file);
+        }
+        return index;
+    }
+
+    @Override
+    public boolean step(int stepBytes) {
+        SharedFile aborted = abortedIndexes.poll();
+        if (aborted != null) {
+            aborted.file().load(0, aborted.file().size());
+            return true;
+        }
+        if (position < 0) {
+            locate();
+        }
+        long bytes = Math.clamp(end - position, 0, stepBytes);
+        log.file().load(position, bytes);
+        position += bytes;
+        return position < end;
+    }
+
+    private void locate() {
+        Index byTime = times;
+        if (byTime == null) {
+            locate(relativeOffset, relativeOffset);
+            return;
+        }
+        int next = Bisection.first(byTime.count(), entry -> byTime.entry(entry).getLong(0) >= timestampMs);
+        long first =
+                Math.max(relativeOffset, next == 0 ? 0 : byTime.entry(next - 1).getInt(8));
+        locate(first, next < byTime.count() ? Math.max(first, byTime.entry(next).getInt(8)) : Long.MAX_VALUE);
+    }
+
+    /** A batch starts between two index entries. If it is large, it ends before the entry after those. */
+    private void locate(long firstOffset, long lastOffset) {
+        int afterFirst = entryAbove(firstOffset);
+        int afterLast = lastOffset == firstOffset ? afterFirst : entryAbove(lastOffset);
+        position = afterFirst == 0 ? 0 : positionAt(afterFirst - 1);
+        long last = Math.max(positionAt(afterLast) + maxBytes, positionAt(afterLast + 1)) + MARGIN_BYTES;
+        end = Math.min(Math.min(last, position + maxBytes + MAX_EXTRA_BYTES), segmentBytes);
+        // A read that is cut at maxBytes searches the index by position too.
+        Bisection.first(offsets.count(), entry -> positionAt(entry) > end);
+    }
+
+    private int entryAbove(long offset) {
+        return Bisection.first(offsets.count(), entry -> offsets.entry(entry).getInt(0) > offset);
+    }
+
+    private long positionAt(int entry) {
+        return entry < offsets.count() ? Math.max(0, offsets.entry(entry).getInt(4)) : segmentBytes;
+    }
+
+    @Override
+    public void release() {
+        held.forEach(SharedFile::release);
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.log;
+
+/**
+ * Makes background reads yield to syncs. A volume with a rate limit otherwise has no credit left for them.
+ *
+ * @param metrics reports whether producers write to this node
+ */
+public record SyncPriority(LogMetrics metrics) {
+
+    /** A faster step came from the page cache, or from a disk that is far from its limit. */
+    private static final long SLOW_STEP_NANOS = 1_000_000;
+
+    /** The pause is this part of the step's time. */
+    private static final int PAUSE_DIVISOR = 4;
+
+    private static final long MAX_PAUSE_NANOS = 50_000_000;
+
+    /** Returns the pause after a step of that duration. Any thread. */
+    long pauseNanos(long stepNanos) {
+        return stepNanos > SLOW_STEP_NANOS && metrics.hasRecentSyncs()
+                ? Math.min(MAX_PAUSE_NANOS, stepNanos / PAUSE_DIVISOR)
+                : 0;
+    }
+
+    /** Returns the pause after a step of a job that also has a rate limit. */
+    long pauseMs(long stepNanos, long stepBytes, double maxBytesPerSecond) {
+        long throttleMs = (long) (1e3 * stepBytes / maxBytesPerSecond - stepNanos / 1e6);
+        return Math.max(throttleMs, Math.ceilDiv(pauseNanos(stepNanos), 1_000_000));
+    }
+}
