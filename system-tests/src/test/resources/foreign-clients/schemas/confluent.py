@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Confluent's Python serializers. `write URL` prints records; `read URL FILE` prints what is in those of a file."""
+"""Confluent's Python serializers. `write URL` prints records; `read URL FILE` prints what is in those of a file.
+
+`bytes URL HEX` prints the record of one value with the Avro schema "bytes".
+"""
 import json
 import sys
 
@@ -61,6 +64,8 @@ if sys.argv[1] == "write":
         bare = serializer(kind, {"schema.id.serializer": header_schema_id_serializer})(order, context)
         assert context.headers and read(kind, bare, context) == ("python", "Köln")
         print(kind, "python", data.hex())
+elif sys.argv[1] == "bytes":
+    print(AvroSerializer(client(), '"bytes"')(bytes.fromhex(sys.argv[3]), SerializationContext("bytes", MessageField.VALUE)).hex())
 else:
     for kind, writer, data in map(str.split, open(sys.argv[3])):
         print(kind, *read(kind, bytes.fromhex(data), SerializationContext(writer + "-" + kind, MessageField.VALUE)))

@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.AvroOrders;
 import io.tailrace.broker.BrokerFixture;
+import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -36,6 +39,9 @@ final class SchemaClientsIT {
     private static final String FLINK = "flink-sql-avro-confluent-registry";
 
     private static final Map<String, List<String>> CLIENTS = Map.of(
+            "protoc", List.of(PYTHON, "-m", "grpc_tools.protoc"),
+            "python-protobuf", List.of(PYTHON, "-X", "utf8", "protobuf_files.py"),
+            "node-protobuf", List.of("node", "protobuf-files.js"),
             "python", List.of(PYTHON, "-X", "utf8", "confluent.py"),
             "confluent", List.of("node", "clients.js", "confluent"),
             "kafkajs", List.of("node", "clients.js", "kafkajs"),
@@ -76,6 +82,7 @@ final class SchemaClientsIT {
         Files.writeString(HOME.resolve("package.json"), "{\"private\": true}");
         unless("python", "python3 -m venv python");
         unless("python/bin/fastavro", PYTHON + " -m pip install -q confluent-kafka[avro,json,protobuf]==2.16.2");
+        unless("python/bin/python-grpc-tools-protoc", PYTHON + " -m pip install -q grpcio-tools==1.85.1");
         unless(
                 "node_modules",
                 "npm install --no-fund --no-audit --no-save @confluentinc/schemaregistry@1.10.1"
@@ -116,6 +123,55 @@ final class SchemaClientsIT {
             return client.equals("kafkajs");
         }
         return !client.equals("java") || record.startsWith("AVRO");
+    }
+
+    @Test
+    void allReadTheWrittenMessageOfSeededProtobufFiles() throws Exception {
+        ProtobufExchange exchange = new ProtobufExchange(node, dir, SchemaClientsIT::run);
+        exchange.compile(Integer.getInteger("tailrace.proto.files", 25));
+
+        exchange.registerText("text");
+        exchange.write("gateway", "text");
+        exchange.write("node", "text", "useLatestVersion", true);
+        exchange.write("python", "python");
+        exchange.write("python", "python", "auto.register.schemas", false);
+        exchange.write("gateway", "python");
+        exchange.write("python", "python-normalized", "normalize.schemas", true);
+        exchange.write("node", "node", "autoRegisterSchemas", true);
+        exchange.write("node", "node", "autoRegisterSchemas", false);
+        exchange.write("gateway", "node");
+        exchange.write("node", "node-normalized", "autoRegisterSchemas", true, "normalizeSchemas", true);
+        // In one subject, the forms of a file must be compatible, and each writer must get an id with its indexes.
+        exchange.registerText("all");
+        exchange.write("python", "all");
+        exchange.write("node", "all", "autoRegisterSchemas", true);
+        exchange.write("gateway", "all");
+
+        exchange.assertReadBy("gateway");
+        exchange.assertReadBy("python");
+        exchange.assertReadBy("node");
+    }
+
+    /** No reader can tell the two records of this test apart, so the gateway must follow one of their writers (decision 57). */
+    @Test
+    void aValueOfBytesIsWhatConfluentsSerializerWrites() throws Exception {
+        String abcByRelease66cc1406 = "06616263";
+        byte[] written = HexFormat.of()
+                .parseHex(run("python", "bytes", url(), abcByRelease66cc1406).getFirst());
+        assertThat(HexFormat.of().formatHex(written, 5, written.length)).isEqualTo(abcByRelease66cc1406);
+
+        node.topic("bytes", 1);
+        String json = "\"BmFiYw==\"";
+        String records = url() + "/v1/topics/bytes/records";
+        AvroOrders.send(
+                "POST", records, JsonObject.of("value", json, "encode", true).encode());
+        JsonObject stored = new JsonObject(
+                        AvroOrders.send("GET", records + "?last=1", "").body())
+                .getJsonArray("records")
+                .getJsonObject(0);
+        assertThat(ProtobufExchange.storedValue(stored)).isEqualTo(written);
+        assertThat(stored.getJsonObject("decoded").getJsonObject("value").getString("json"))
+                .isEqualTo(json);
     }
 
     @Test
