@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.Golden;
 import java.io.IOException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -70,22 +71,27 @@ final class Installation implements AutoCloseable {
     Result type(String line, String input) throws IOException, InterruptedException {
         Path typed = Files.writeString(root.resolve("input"), input);
         Path printed = root.resolve("printed");
-        List<String> command = new ArrayList<>(isRoot ? AS_NOBODY : List.of());
-        command.addAll(List.of("sh", "-c", line));
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(home.toFile())
+        Process process = asUser("sh", "-c", line)
                 .redirectInput(typed.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(printed.toFile());
-        builder.environment().keySet().removeIf(name -> name.startsWith("TAILRACE_") || name.startsWith("KAFKA_"));
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        Process process = builder.start();
+                .redirectOutput(printed.toFile())
+                .start();
         assertThat(process.waitFor(120, TimeUnit.SECONDS)).as(line).isTrue();
         return new Result(process.exitValue(), Files.readString(printed));
     }
 
+    /** Returns a builder for a program that the user starts in {@link #home}. */
+    ProcessBuilder asUser(String... words) {
+        List<String> command = new ArrayList<>(isRoot ? AS_NOBODY : List.of());
+        command.addAll(List.of(words));
+        ProcessBuilder builder = new ProcessBuilder(command).directory(home.toFile());
+        builder.environment().keySet().removeIf(name -> name.startsWith("TAILRACE_") || name.startsWith("KAFKA_"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        return builder;
+    }
+
     private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> paths = Files.walk(from)) {
+        try (Stream<Path> paths = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
             for (Path path : paths.toList()) {
                 Path copy = to.resolve(from.relativize(path).toString());
                 Files.createDirectories(copy.getParent());

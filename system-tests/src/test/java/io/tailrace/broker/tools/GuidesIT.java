@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.tools;
+
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The example at the beginning of each guide works as written, and prints what the page shows. */
+@Timeout(600)
+final class GuidesIT {
+
+    @ParameterizedTest
+    @CsvSource({
+        "schema-registry.md, Write and read records with a schema",
+        "security.md,        Expose a broker safely",
+        "share-groups.md,    Two consumers on one partition"
+    })
+    void theFirstExampleWorks(String page, String heading) throws Exception {
+        try (Guide guide = Guide.open(page)) {
+            guide.follow("## " + heading);
+        }
+    }
+}
