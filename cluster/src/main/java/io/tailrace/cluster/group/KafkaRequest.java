@@ -7,6 +7,8 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +52,12 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
 
     @Override
     public boolean joins() {
-        return (message instanceof JoinGroupRequestData join && join.memberId().isEmpty())
-                || (message instanceof ConsumerGroupHeartbeatRequestData heartbeat && heartbeat.memberEpoch() == 0);
+        return switch (message) {
+            case JoinGroupRequestData join -> join.memberId().isEmpty();
+            case ConsumerGroupHeartbeatRequestData heartbeat -> heartbeat.memberEpoch() == 0;
+            case StreamsGroupHeartbeatRequestData heartbeat -> heartbeat.memberEpoch() == 0;
+            case ShareGroupHeartbeatRequestData heartbeat -> heartbeat.memberEpoch() == 0;
+            default -> false;
+        };
     }
 }

@@ -3,7 +3,7 @@ package io.tailrace.cluster.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.cluster.group.streams.StreamsRequest;
+import io.tailrace.cluster.group.streams.StreamsHeartbeatAnswer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +20,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
@@ -122,8 +123,8 @@ public final class StateTable<S extends StateTable.Scene> {
     private static Errors error(GroupAnswer answer) {
         return switch (answer) {
             case KafkaResponse response -> Errors.forCode(errorCode(response.message()));
-            case StreamsRequest.Beaten beaten -> beaten.error();
-            case StreamsRequest.Described described -> described.error();
+            case StreamsHeartbeatAnswer heartbeat ->
+                Errors.forCode(heartbeat.response().errorCode());
             case OffsetRequest.Committed committed -> committed.errors().get(0);
             case OffsetRequest.Fetched fetched -> fetched.error();
             case OffsetRequest.Deleted deleted ->
@@ -137,6 +138,7 @@ public final class StateTable<S extends StateTable.Scene> {
         return switch (message) {
             case ConsumerGroupHeartbeatResponseData heartbeat -> heartbeat.errorCode();
             case ConsumerGroupDescribeResponseData.DescribedGroup group -> group.errorCode();
+            case StreamsGroupDescribeResponseData.DescribedGroup group -> group.errorCode();
             case JoinGroupResponseData joined -> joined.errorCode();
             case SyncGroupResponseData synced -> synced.errorCode();
             case HeartbeatResponseData heartbeat -> heartbeat.errorCode();

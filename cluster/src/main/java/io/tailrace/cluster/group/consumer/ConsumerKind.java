@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.consumer;
 
-import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.AdminRequest;
-import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
-import io.tailrace.cluster.group.GroupKind;
 import io.tailrace.cluster.group.GroupRequest;
 import io.tailrace.cluster.group.GroupTable;
 import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.KafkaRequest.Client;
 import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.MemberChecks;
+import io.tailrace.cluster.group.ModernKind;
 import io.tailrace.cluster.group.Refusal;
 import io.tailrace.cluster.group.classic.Handover;
 import io.tailrace.cluster.metadata.ClusterImage;
@@ -47,14 +45,12 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
  * <p>A member of the consumer protocol that joins an empty classic group replaces it; the offsets stay. {@link Migration} converts classic
  * groups that have members, and converts them back.
  */
-public final class ConsumerKind implements GroupKind {
+public final class ConsumerKind extends ModernKind<ConsumerGroup> {
 
     /** Something of this group was written; if that is refused, what was kept beside the log must be forgotten. */
     record Changed(String groupId) implements GroupFollowUp {}
 
-    private final GroupTable groups;
     private final TopicCounts topics;
-    private final MemberChecks members;
     private final ConsumerRebalance rebalance;
     private final ConsumerHeartbeats heartbeats;
     private final ConsumerDescriptions descriptions;
@@ -65,9 +61,8 @@ public final class ConsumerKind implements GroupKind {
      * @param image the newest cluster image that this node knows
      */
     public ConsumerKind(ConsumerRules rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image) {
-        this.groups = groups;
+        super(ConsumerGroup.class, groups, new MemberChecks("consumer", "partitions", rules.maxSize()));
         this.topics = new TopicCounts(image);
-        this.members = new MemberChecks("consumer", "partitions", rules.maxSize());
         Migration migration = new Migration(rules, topics, classic, members);
         this.rebalance = new ConsumerRebalance(rules, groups, topics, migration);
         this.heartbeats = new ConsumerHeartbeats(groups, rebalance, migration, members);
@@ -102,7 +97,7 @@ public final class ConsumerKind implements GroupKind {
 
     private DescribedGroup describe(String groupId) {
         return find(groupId).map(descriptions::describe).orElseGet(() -> {
-            Refusal refusal = members.notFound(groupId, groups.get(groupId));
+            Refusal refusal = notFound(groupId);
             return new DescribedGroup()
                     .setGroupId(groupId)
                     .setErrorCode(refusal.error().code())
@@ -110,16 +105,8 @@ public final class ConsumerKind implements GroupKind {
         });
     }
 
-    private Optional<ConsumerGroup> find(String groupId) {
-        return groups.find(groupId, ConsumerGroup.class);
-    }
-
     @Override
-    public boolean owns(ApiMessage recordKey) {
-        return groupOf(recordKey).isPresent();
-    }
-
-    private static Optional<String> groupOf(ApiMessage recordKey) {
+    protected Optional<String> groupOf(ApiMessage recordKey) {
         return switch (recordKey) {
             case ConsumerGroupMetadataKey key -> Optional.of(key.groupId());
             case ConsumerGroupPartitionMetadataKey key -> Optional.of(key.groupId());
@@ -133,20 +120,12 @@ public final class ConsumerKind implements GroupKind {
     }
 
     @Override
-    public void apply(CoordinatorRecord record) {
-        String groupId = groupOf(record.key()).orElseThrow();
-        if (record.value() == null) {
-            find(groupId).ifPresent(group -> remove(group, record.key()));
-        } else {
-            put(findOrCreate(groupId), record.key(), record.value());
-        }
+    protected ConsumerGroup newGroup(String groupId) {
+        return new ConsumerGroup(groupId, this, groups.journal());
     }
 
-    private ConsumerGroup findOrCreate(String groupId) {
-        return groups.findOrCreate(groupId, ConsumerGroup.class, id -> new ConsumerGroup(id, this, groups.journal()));
-    }
-
-    private static void put(ConsumerGroup group, ApiMessage recordKey, ApiMessage recordValue) {
+    @Override
+    protected void put(ConsumerGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
             case ConsumerGroupMetadataValue value -> group.setEpoch(value.epoch(), value.metadataHash());
             case ConsumerGroupTargetAssignmentMetadataValue value ->
@@ -168,7 +147,8 @@ public final class ConsumerKind implements GroupKind {
         }
     }
 
-    private void remove(ConsumerGroup group, ApiMessage recordKey) {
+    @Override
+    protected void remove(ConsumerGroup group, ApiMessage recordKey) {
         switch (recordKey) {
             case ConsumerGroupMetadataKey key -> groups.remove(key.groupId());
             case ConsumerGroupTargetAssignmentMetadataKey key -> group.setTargetEpoch(0, 0);
@@ -214,16 +194,12 @@ public final class ConsumerKind implements GroupKind {
     public void onRefused(GroupFollowUp followUp, Errors error, Turn<GroupAnswer, GroupFollowUp> turn) {
         find(((Changed) followUp).groupId()).ifPresent(group -> {
             group.seen().forget();
-            group.members().forEach(member -> rebalance.arm(group, member, turn));
+            startTimers(group, turn);
         });
     }
 
     @Override
-    public void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {
-        for (Group each : groups.sorted()) {
-            if (each instanceof ConsumerGroup group) {
-                group.members().forEach(member -> rebalance.arm(group, member, turn));
-            }
-        }
+    protected void startTimers(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        group.members().forEach(member -> rebalance.arm(group, member, turn));
     }
 }

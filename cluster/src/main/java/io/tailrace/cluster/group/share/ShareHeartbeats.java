@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.share;
 
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.JOIN_GROUP_MEMBER_EPOCH;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH;
+
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupTable;
+import io.tailrace.cluster.group.KafkaRequest.Client;
 import io.tailrace.cluster.group.MemberChecks;
 import io.tailrace.cluster.group.Refusal;
 import io.tailrace.cluster.group.consumer.PartitionId;
 import io.tailrace.cluster.group.consumer.TopicCounts;
-import io.tailrace.cluster.group.share.ShareRequest.Beaten;
-import io.tailrace.cluster.group.share.ShareRequest.Heartbeat;
+import io.tailrace.cluster.group.share.ShareRequest.HeartbeatAnswer;
 import io.tailrace.cluster.group.share.ShareRequest.Preparation;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +25,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData.Assignment;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -45,21 +52,29 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
 
     private static final long UNDECIDED = -1;
 
-    Beaten decide(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
+    HeartbeatAnswer decide(ShareGroupHeartbeatRequestData beat, Client client, Turn<GroupAnswer, GroupFollowUp> turn) {
         Refusal refusal = refusal(beat);
         if (refusal != null) {
-            return Beaten.refused(refusal);
+            return new HeartbeatAnswer(
+                    new ShareGroupHeartbeatResponseData()
+                            .setErrorCode(refusal.error().code())
+                            .setErrorMessage(refusal.message()),
+                    Preparation.NONE);
         }
         ShareGroup group = groups.find(beat.groupId(), ShareGroup.class).orElse(null);
-        if (group != null && beat.memberEpoch() == ShareRequest.LEAVE_EPOCH) {
+        if (group != null && beat.memberEpoch() == LEAVE_GROUP_MEMBER_EPOCH) {
             remove(group, beat.memberId(), turn);
-            return new Beaten(Errors.NONE, null, ShareRequest.LEAVE_EPOCH, 0, null, Preparation.NONE);
+            return new HeartbeatAnswer(
+                    new ShareGroupHeartbeatResponseData()
+                            .setMemberId(beat.memberId())
+                            .setMemberEpoch(LEAVE_GROUP_MEMBER_EPOCH),
+                    Preparation.NONE);
         }
-        return beat(beat, group == null ? null : group.member(beat.memberId()), turn);
+        return beat(beat, client, group == null ? null : group.member(beat.memberId()), turn);
     }
 
-    private @Nullable Refusal refusal(Heartbeat beat) {
-        if (beat.memberEpoch() < ShareRequest.LEAVE_EPOCH) {
+    private @Nullable Refusal refusal(ShareGroupHeartbeatRequestData beat) {
+        if (beat.memberEpoch() < LEAVE_GROUP_MEMBER_EPOCH) {
             return MemberChecks.invalid("MemberEpoch is invalid.");
         }
         Refusal malformed =
@@ -67,24 +82,30 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         if (malformed != null) {
             return malformed;
         }
-        if (beat.joins() && (beat.topicNames() == null || beat.topicNames().isEmpty())) {
+        if (joins(beat)
+                && (beat.subscribedTopicNames() == null
+                        || beat.subscribedTopicNames().isEmpty())) {
             return MemberChecks.invalid("SubscribedTopicNames must be set in first request.");
         }
         Group existing = groups.get(beat.groupId());
         if (!(existing instanceof ShareGroup group)) {
-            return existing == null && beat.joins() ? null : members.notFound(beat.groupId(), existing);
+            return existing == null && joins(beat) ? null : members.notFound(beat.groupId(), existing);
         }
-        if (beat.memberEpoch() == ShareRequest.LEAVE_EPOCH) {
+        if (beat.memberEpoch() == LEAVE_GROUP_MEMBER_EPOCH) {
             return MemberChecks.leave(group, beat.memberId(), null);
         }
-        return beat.joins() && group.member(beat.memberId()) == null && group.size() >= members.maxSize()
+        return joins(beat) && group.member(beat.memberId()) == null && group.size() >= members.maxSize()
                 ? members.full()
                 : members.heartbeat(group, beat.memberId(), beat.memberEpoch(), null, Set.of());
     }
 
-    private Beaten beat(Heartbeat beat, @Nullable ShareMember before, Turn<GroupAnswer, GroupFollowUp> turn) {
+    private HeartbeatAnswer beat(
+            ShareGroupHeartbeatRequestData beat,
+            Client client,
+            @Nullable ShareMember before,
+            Turn<GroupAnswer, GroupFollowUp> turn) {
         String groupId = beat.groupId();
-        ShareMember next = (before == null ? ShareMember.unknown(beat.memberId()) : before).saying(beat);
+        ShareMember next = (before == null ? ShareMember.unknown(beat.memberId()) : before).saying(beat, client);
         if (!next.equals(before)) {
             turn.persist(ShareRecords.member(groupId, next));
         }
@@ -97,17 +118,29 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         retarget(group, turn);
         ShareMember assignedMember = assignmentFor(group, beat.memberId(), turn);
         keepAlive(group, beat.memberId(), turn);
-        boolean news = beat.joins()
-                || beat.topicNames() != null
+        boolean news = joins(beat)
+                || beat.subscribedTopicNames() != null
                 || beat.memberEpoch() != assignedMember.memberEpoch()
                 || (before != null && !before.assigned().equals(assignedMember.assigned()));
-        return new Beaten(
-                Errors.NONE,
-                null,
-                assignedMember.memberEpoch(),
-                rules.heartbeatIntervalMs(topics.groupConfigs(groupId)),
-                news ? assignedMember.assigned() : null,
+        return new HeartbeatAnswer(
+                new ShareGroupHeartbeatResponseData()
+                        .setMemberId(beat.memberId())
+                        .setMemberEpoch(assignedMember.memberEpoch())
+                        .setHeartbeatIntervalMs(rules.heartbeatIntervalMs(topics.groupConfigs(groupId)))
+                        .setAssignment(news ? assignment(assignedMember.assigned()) : null),
                 toPrepare);
+    }
+
+    private static boolean joins(ShareGroupHeartbeatRequestData beat) {
+        return beat.memberEpoch() == JOIN_GROUP_MEMBER_EPOCH;
+    }
+
+    private static Assignment assignment(Set<PartitionId> partitions) {
+        Assignment assignment = new Assignment();
+        PartitionId.byTopic(partitions).forEach((topicId, numbers) -> assignment
+                .topicPartitions()
+                .add(new TopicPartitions().setTopicId(topicId).setPartitions(numbers)));
+        return assignment;
     }
 
     private Preparation prepare(ShareGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {

@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.share;
 
-import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
+import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
-import io.tailrace.cluster.group.GroupKind;
 import io.tailrace.cluster.group.GroupRequest;
 import io.tailrace.cluster.group.GroupTable;
+import io.tailrace.cluster.group.KafkaRequest;
+import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.MemberChecks;
+import io.tailrace.cluster.group.ModernKind;
+import io.tailrace.cluster.group.Refusal;
+import io.tailrace.cluster.group.consumer.PartitionId;
 import io.tailrace.cluster.group.consumer.TopicCounts;
 import io.tailrace.cluster.metadata.ClusterImage;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData.Assignment;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData.Member;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData.TopicPartitions;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.generated.ShareGroupCurrentMemberAssignmentKey;
@@ -34,62 +45,90 @@ import org.apache.kafka.coordinator.group.generated.ShareGroupTargetAssignmentMe
 import org.apache.kafka.coordinator.group.generated.ShareGroupTargetAssignmentMetadataValue;
 
 /** Share groups (KIP-932): takes their records in, hands heartbeats on to {@link ShareHeartbeats}, and answers administrators. */
-public final class ShareKind implements GroupKind {
+public final class ShareKind extends ModernKind<ShareGroup> {
 
     /** A member's session; moved back by each heartbeat. */
     record Session(String groupId, String memberId) implements TimerKey {}
 
-    private final GroupTable groups;
     private final TopicCounts topics;
-    private final MemberChecks members;
     private final ShareHeartbeats heartbeats;
 
     /** @param image the newest cluster image that this node knows */
     public ShareKind(ShareRules rules, GroupTable groups, Supplier<ClusterImage> image) {
-        this.groups = groups;
+        super(ShareGroup.class, groups, new MemberChecks("share", "partitions", rules.maxSize()));
         this.topics = new TopicCounts(image);
-        this.members = new MemberChecks("share", "partitions", rules.maxSize());
         this.heartbeats = new ShareHeartbeats(rules, groups, topics, members);
     }
 
     @Override
     public boolean serves(GroupRequest request) {
-        return request instanceof ShareRequest;
+        return switch (request) {
+            case AdminRequest.Describe it -> it.type() == GroupType.SHARE;
+            case KafkaRequest it -> it.message() instanceof ShareGroupHeartbeatRequestData;
+            default -> request instanceof ShareRequest;
+        };
     }
 
     @Override
     public void decide(GroupRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
         GroupAnswer answer =
-                switch ((ShareRequest) request) {
-                    case ShareRequest.Heartbeat beat -> heartbeats.decide(beat, turn);
+                switch (request) {
+                    case KafkaRequest it ->
+                        heartbeats.decide((ShareGroupHeartbeatRequestData) it.message(), it.client(), turn);
+                    case AdminRequest.Describe it -> new KafkaResponse(describe(it.groupId()));
                     case ShareRequest.Prepared done -> new ShareRequest.Done(heartbeats.prepared(done, turn));
-                    case ShareRequest.Describe describe -> describe(describe.groupId());
+                    case ShareRequest.ListPrepared it ->
+                        new ShareRequest.Partitions(find(it.groupId())
+                                .map(group -> group.topics().prepared())
+                                .orElse(Collections.emptyNavigableSet()));
                     case ShareRequest.Move move -> move(move, turn);
                     case ShareRequest.Forget forget -> forget(forget, turn);
+                    default -> throw new IllegalArgumentException("unexpected request: " + request.getClass());
                 };
         turn.reply(ticket, answer);
     }
 
-    private ShareRequest.Described describe(String groupId) {
-        return find(groupId)
-                .map(group -> new ShareRequest.Described(
-                        Errors.NONE,
-                        null,
-                        group.stateName(),
-                        group.epoch(),
-                        group.targetEpoch(),
-                        ShareAssignor.NAME,
-                        group.members(),
-                        group.topics().prepared()))
-                .orElseGet(() -> new ShareRequest.Described(
-                        Errors.GROUP_ID_NOT_FOUND, notFound(groupId), "", 0, 0, "", List.of(), Set.of()));
+    private DescribedGroup describe(String groupId) {
+        DescribedGroup description = new DescribedGroup().setGroupId(groupId);
+        ShareGroup group = find(groupId).orElse(null);
+        if (group == null) {
+            Refusal refusal = notFound(groupId);
+            return description.setErrorCode(refusal.error().code()).setErrorMessage(refusal.message());
+        }
+        return description
+                .setGroupState(group.stateName())
+                .setGroupEpoch(group.epoch())
+                .setAssignmentEpoch(group.targetEpoch())
+                .setAssignorName(ShareAssignor.NAME)
+                .setMembers(group.members().stream().map(this::describe).toList());
+    }
+
+    /** Omits deleted topics from the assignment. */
+    private Member describe(ShareMember member) {
+        Assignment assignment = new Assignment();
+        PartitionId.byTopic(member.assigned())
+                .forEach((topicId, numbers) -> topics.name(topicId).ifPresent(name -> assignment
+                        .topicPartitions()
+                        .add(new TopicPartitions()
+                                .setTopicId(topicId)
+                                .setTopicName(name)
+                                .setPartitions(numbers))));
+        return new Member()
+                .setMemberId(member.memberId())
+                .setRackId(member.rackId())
+                .setMemberEpoch(member.memberEpoch())
+                .setClientId(member.clientId())
+                .setClientHost(member.clientHost())
+                .setSubscribedTopicNames(List.copyOf(member.topicNames()))
+                .setAssignment(assignment);
     }
 
     /** Creates the group if it does not exist: its offsets may be set before its first member joins. */
     private ShareRequest.Reset move(ShareRequest.Move move, Turn<GroupAnswer, GroupFollowUp> turn) {
         Group existing = groups.get(move.groupId());
         if (existing != null && !(existing instanceof ShareGroup)) {
-            return new ShareRequest.Reset(Errors.GROUP_ID_NOT_FOUND, notFound(move.groupId()), 0);
+            return new ShareRequest.Reset(
+                    Errors.GROUP_ID_NOT_FOUND, notFound(move.groupId()).message(), 0);
         }
         if (existing != null && !existing.isEmpty()) {
             return new ShareRequest.Reset(Errors.NON_EMPTY_GROUP, "The group has members.", 0);
@@ -106,7 +145,8 @@ public final class ShareKind implements GroupKind {
     private ShareRequest.Forgotten forget(ShareRequest.Forget forget, Turn<GroupAnswer, GroupFollowUp> turn) {
         ShareGroup group = find(forget.groupId()).orElse(null);
         if (group == null) {
-            return new ShareRequest.Forgotten(Errors.GROUP_ID_NOT_FOUND, notFound(forget.groupId()), Set.of());
+            return new ShareRequest.Forgotten(
+                    Errors.GROUP_ID_NOT_FOUND, notFound(forget.groupId()).message(), Set.of());
         }
         if (!group.isEmpty()) {
             return new ShareRequest.Forgotten(Errors.NON_EMPTY_GROUP, "The group has members.", Set.of());
@@ -127,20 +167,8 @@ public final class ShareKind implements GroupKind {
         return topics.name(topicId).orElse("");
     }
 
-    private String notFound(String groupId) {
-        return members.notFound(groupId, groups.get(groupId)).message();
-    }
-
-    private Optional<ShareGroup> find(String groupId) {
-        return groups.find(groupId, ShareGroup.class);
-    }
-
     @Override
-    public boolean owns(ApiMessage recordKey) {
-        return groupOf(recordKey).isPresent();
-    }
-
-    private static Optional<String> groupOf(ApiMessage recordKey) {
+    protected Optional<String> groupOf(ApiMessage recordKey) {
         return switch (recordKey) {
             case ShareGroupMetadataKey key -> Optional.of(key.groupId());
             case ShareGroupMemberMetadataKey key -> Optional.of(key.groupId());
@@ -153,20 +181,12 @@ public final class ShareKind implements GroupKind {
     }
 
     @Override
-    public void apply(CoordinatorRecord record) {
-        String groupId = groupOf(record.key()).orElseThrow();
-        if (record.value() == null) {
-            find(groupId).ifPresent(group -> remove(group, record.key()));
-        } else {
-            put(findOrCreate(groupId), record.key(), record.value());
-        }
+    protected ShareGroup newGroup(String groupId) {
+        return new ShareGroup(groupId, this, groups.journal());
     }
 
-    private ShareGroup findOrCreate(String groupId) {
-        return groups.findOrCreate(groupId, ShareGroup.class, id -> new ShareGroup(id, this, groups.journal()));
-    }
-
-    private static void put(ShareGroup group, ApiMessage recordKey, ApiMessage recordValue) {
+    @Override
+    protected void put(ShareGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
             case ShareGroupMetadataValue value -> group.setEpoch(value.epoch(), value.metadataHash());
             case ShareGroupTargetAssignmentMetadataValue value ->
@@ -186,7 +206,8 @@ public final class ShareKind implements GroupKind {
         }
     }
 
-    private void remove(ShareGroup group, ApiMessage recordKey) {
+    @Override
+    protected void remove(ShareGroup group, ApiMessage recordKey) {
         switch (recordKey) {
             case ShareGroupMetadataKey key -> groups.remove(key.groupId());
             case ShareGroupTargetAssignmentMetadataKey key -> group.setTargetEpoch(0, 0);
@@ -214,11 +235,7 @@ public final class ShareKind implements GroupKind {
     }
 
     @Override
-    public void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {
-        for (Group each : groups.sorted()) {
-            if (each instanceof ShareGroup group) {
-                group.members().forEach(member -> heartbeats.keepAlive(group, member.memberId(), turn));
-            }
-        }
+    protected void startTimers(ShareGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        group.members().forEach(member -> heartbeats.keepAlive(group, member.memberId(), turn));
     }
 }

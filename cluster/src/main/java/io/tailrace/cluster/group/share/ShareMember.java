@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.share;
 
+import io.tailrace.cluster.group.KafkaRequest.Client;
 import io.tailrace.cluster.group.ModernGroup;
 import io.tailrace.cluster.group.consumer.PartitionId;
 import java.util.Collections;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param assigned the partitions that the member reads
  */
-public record ShareMember(
+record ShareMember(
         String memberId,
         @Nullable String rackId,
         String clientId,
@@ -24,7 +26,7 @@ public record ShareMember(
         NavigableSet<PartitionId> assigned)
         implements ModernGroup.Member {
 
-    public ShareMember {
+    ShareMember {
         topicNames = Collections.unmodifiableNavigableSet(new TreeSet<>(topicNames));
         assigned = Collections.unmodifiableNavigableSet(new TreeSet<>(assigned));
     }
@@ -35,13 +37,13 @@ public record ShareMember(
     }
 
     /** The member with what a heartbeat says of it. */
-    ShareMember saying(ShareRequest.Heartbeat beat) {
+    ShareMember saying(ShareGroupHeartbeatRequestData beat, Client client) {
         return new ShareMember(
                 memberId,
                 beat.rackId() == null ? rackId : beat.rackId(),
-                beat.clientId(),
-                beat.clientHost(),
-                beat.topicNames() == null ? topicNames : new TreeSet<>(beat.topicNames()),
+                client.id(),
+                client.host(),
+                beat.subscribedTopicNames() == null ? topicNames : new TreeSet<>(beat.subscribedTopicNames()),
                 memberEpoch,
                 previousEpoch,
                 assigned);

@@ -3,13 +3,15 @@ package io.tailrace.cluster.group.streams;
 
 import io.tailrace.cluster.group.consumer.TopicCounts;
 import io.tailrace.cluster.group.streams.MemberTraits.Endpoint;
-import io.tailrace.cluster.group.streams.StreamsRequest.EndpointTasks;
 import io.tailrace.cluster.group.streams.StreamsSoftState.Endpoints;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.EndpointToPartitions;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.TopicPartition;
 
 /** Which instance has which part of the state of an application: for interactive queries between instances. */
 record EndpointMap(TopicCounts topics) {
@@ -30,7 +32,7 @@ record EndpointMap(TopicCounts topics) {
         if (topology == null) {
             return NOBODY;
         }
-        List<EndpointTasks> all = new ArrayList<>();
+        List<EndpointToPartitions> all = new ArrayList<>();
         for (StreamsMember member : group.members()) {
             Endpoint endpoint = member.traits().endpoint();
             if (endpoint != null) {
@@ -38,7 +40,12 @@ record EndpointMap(TopicCounts topics) {
                 NavigableMap<String, List<Integer>> active = new TreeMap<>();
                 NavigableMap<String, List<Integer>> standby = new TreeMap<>();
                 tasks.forEach((task, role) -> addSources(topology, task, role == TaskRole.ACTIVE ? active : standby));
-                all.add(new EndpointTasks(endpoint, active, standby));
+                all.add(new EndpointToPartitions()
+                        .setUserEndpoint(new StreamsGroupHeartbeatResponseData.Endpoint()
+                                .setHost(endpoint.host())
+                                .setPort(endpoint.port()))
+                        .setActivePartitions(partitions(active))
+                        .setStandbyPartitions(partitions(standby)));
             }
         }
         return all.isEmpty() ? NOBODY : new Endpoints(all.hashCode(), List.copyOf(all));
@@ -53,5 +60,11 @@ record EndpointMap(TopicCounts topics) {
                                 .add(task.partition()));
             }
         }
+    }
+
+    private static List<TopicPartition> partitions(NavigableMap<String, List<Integer>> byTopic) {
+        return byTopic.entrySet().stream()
+                .map(topic -> new TopicPartition().setTopic(topic.getKey()).setPartitions(topic.getValue()))
+                .toList();
     }
 }

@@ -2,9 +2,9 @@
 package io.tailrace.cluster.group.streams;
 
 import java.util.Collections;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint where the process answers queries of its state; null if it does not
  * @param tags that the user gave the process
  */
-public record MemberTraits(
+record MemberTraits(
         @Nullable String instanceId,
         @Nullable String rackId,
         String clientId,
@@ -32,26 +32,37 @@ public record MemberTraits(
     static final MemberTraits NONE =
             new MemberTraits(null, null, "", "", -1, -1, "", null, Collections.emptySortedMap());
 
-    public MemberTraits {
+    MemberTraits {
         tags = Collections.unmodifiableSortedMap(new TreeMap<>(tags));
     }
 
     /** A host and a port. */
-    public record Endpoint(String host, int port) {}
+    record Endpoint(String host, int port) {}
 
     /** These traits with the changes of a heartbeat; the same object if there are none. */
-    MemberTraits updated(StreamsRequest.Heartbeat beat) {
-        Map<String, String> said = beat.tags();
+    MemberTraits updated(Heartbeat beat) {
+        StreamsGroupHeartbeatRequestData request = beat.request();
+        SortedMap<String, String> nextTags = tags;
+        if (request.clientTags() != null) {
+            nextTags = new TreeMap<>();
+            for (StreamsGroupHeartbeatRequestData.KeyValue tag : request.clientTags()) {
+                nextTags.put(tag.key(), tag.value());
+            }
+        }
         MemberTraits next = new MemberTraits(
-                orElse(beat.instanceId(), instanceId),
-                orElse(beat.rackId(), rackId),
-                beat.clientId(),
-                beat.clientHost(),
-                beat.rebalanceTimeoutMs() == -1 ? rebalanceTimeoutMs : beat.rebalanceTimeoutMs(),
-                beat.topology() == null ? topologyEpoch : beat.topology().epoch(),
-                beat.processId() == null ? processId : beat.processId(),
-                beat.endpoint() == null ? endpoint : beat.endpoint(),
-                said == null ? tags : new TreeMap<>(said));
+                orElse(request.instanceId(), instanceId),
+                orElse(request.rackId(), rackId),
+                beat.client().id(),
+                beat.client().host(),
+                request.rebalanceTimeoutMs() == -1 ? rebalanceTimeoutMs : request.rebalanceTimeoutMs(),
+                request.topology() == null ? topologyEpoch : request.topology().epoch(),
+                request.processId() == null ? processId : request.processId(),
+                request.userEndpoint() == null
+                        ? endpoint
+                        : new Endpoint(
+                                request.userEndpoint().host(),
+                                request.userEndpoint().port()),
+                nextTags);
         return next.equals(this) ? this : next;
     }
 

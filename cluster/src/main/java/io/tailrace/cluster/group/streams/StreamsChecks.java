@@ -4,7 +4,6 @@ package io.tailrace.cluster.group.streams;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.MemberChecks;
 import io.tailrace.cluster.group.Refusal;
-import io.tailrace.cluster.group.streams.StreamsRequest.Heartbeat;
 import io.tailrace.cluster.group.streams.Topology.Copartitioned;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import java.util.HashSet;
@@ -20,8 +19,16 @@ record StreamsChecks(MemberChecks members) {
 
     /** What is wrong with the request by itself. */
     static @Nullable Refusal malformed(Heartbeat beat) {
+        if (beat.hasInvalidTasks()) {
+            return MemberChecks.invalid(
+                    "ActiveTasks, StandbyTasks and WarmupTasks are sent together or not at all, and name a task once.");
+        }
         Refusal malformed = MemberChecks.malformed(
-                beat.groupId(), beat.memberId(), beat.memberEpoch(), beat.instanceId(), beat.rackId());
+                beat.groupId(),
+                beat.memberId(),
+                beat.memberEpoch(),
+                beat.instanceId(),
+                beat.request().rackId());
         if (malformed != null) {
             return malformed;
         }
@@ -35,13 +42,13 @@ record StreamsChecks(MemberChecks members) {
     }
 
     private static @Nullable Refusal incomplete(Heartbeat join) {
-        if (join.rebalanceTimeoutMs() == -1) {
+        if (join.request().rebalanceTimeoutMs() == -1) {
             return MemberChecks.invalid("RebalanceTimeoutMs must be provided in first request.");
         }
         if (join.owned() == null || !join.owned().isEmpty()) {
             return MemberChecks.invalid("ActiveTasks, StandbyTasks and WarmupTasks must be empty when (re-)joining.");
         }
-        if (join.processId() != null && join.processId().isBlank()) {
+        if (join.request().processId() != null && join.request().processId().isBlank()) {
             return MemberChecks.invalid("ProcessId can't be empty.");
         }
         return join.topology() == null ? MemberChecks.invalid("Topology must be non-null when (re-)joining.") : null;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
@@ -8,14 +10,15 @@ import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupTable;
 import io.tailrace.cluster.group.MemberChecks;
 import io.tailrace.cluster.group.Refusal;
-import io.tailrace.cluster.group.streams.StreamsRequest.Beaten;
-import io.tailrace.cluster.group.streams.StreamsRequest.Heartbeat;
 import io.tailrace.cluster.group.streams.StreamsSoftState.Endpoints;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.Status;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.TaskIds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,19 +41,19 @@ final class StreamsHeartbeats {
         this.endpointMap = endpointMap;
     }
 
-    Beaten decide(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
+    StreamsHeartbeatAnswer decide(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
         Refusal malformed = StreamsChecks.malformed(beat);
         if (malformed != null) {
-            return Beaten.refused(malformed);
+            return refused(malformed);
         }
         return beat.memberEpoch() < 0 ? leave(beat, turn) : beat(beat, turn);
     }
 
-    private Beaten beat(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
+    private StreamsHeartbeatAnswer beat(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
         Group existing = groups.get(beat.groupId());
         Refusal refusal = checks.refusal(beat, existing);
         if (refusal != null) {
-            return Beaten.refused(refusal);
+            return refused(refusal);
         }
         if (existing != null && !(existing instanceof StreamsGroup)) {
             existing.tombstones().forEach(turn::persist);
@@ -63,7 +66,7 @@ final class StreamsHeartbeats {
         TaskReconciler.Report report = new TaskReconciler.Report(beat.owned(), beat.joins());
         TaskAssignment holds = rebalance.reconcile(group, beat.memberId(), report, turn);
         rebalance.keepAlive(group, beat.memberId(), turn);
-        if (beat.shutdown()) {
+        if (beat.request().shutdownApplication()) {
             group.soft().noteShutdown(beat.memberId());
         }
         return answer(beat, group, plan, tells(beat, held, holds) ? holds.roles() : null, turn.nowMs());
@@ -78,7 +81,7 @@ final class StreamsHeartbeats {
                 || (beat.owned() != null && !roles.equals(beat.owned()));
     }
 
-    private Beaten answer(
+    private StreamsHeartbeatAnswer answer(
             Heartbeat beat,
             StreamsGroup group,
             TopicPlan plan,
@@ -86,20 +89,41 @@ final class StreamsHeartbeats {
             long nowMs) {
         StreamsMember member = Objects.requireNonNull(group.member(beat.memberId()));
         Endpoints endpoints = endpointMap.of(group);
-        boolean tellsEndpoints = endpoints.epoch() != beat.endpointEpoch()
-                && !(beat.endpointEpoch() < 0 && endpoints.all().isEmpty());
-        return new Beaten(
-                Errors.NONE,
-                null,
-                beat.memberId(),
-                member.assignment().memberEpoch(),
-                rebalance.intervalMs(group, plan, nowMs),
-                statuses(group, member, plan, nowMs),
-                assignment,
-                plan.missing(),
-                group.soft().asksForDescription(nowMs),
-                endpoints.epoch(),
-                tellsEndpoints ? endpoints.all() : null);
+        boolean tellsEndpoints = endpoints.epoch() != beat.request().endpointInformationEpoch()
+                && !(beat.request().endpointInformationEpoch() < 0
+                        && endpoints.all().isEmpty());
+        StreamsGroupHeartbeatResponseData response = new StreamsGroupHeartbeatResponseData()
+                .setMemberId(beat.memberId())
+                .setMemberEpoch(member.assignment().memberEpoch())
+                .setHeartbeatIntervalMs(rebalance.intervalMs(group, plan, nowMs))
+                .setStatus(statuses(group, member, plan, nowMs).stream()
+                        .map(status -> new Status()
+                                .setStatusCode(status.code().number())
+                                .setStatusDetail(status.detail()))
+                        .toList())
+                .setTopologyDescriptionRequired(group.soft().asksForDescription(nowMs))
+                .setEndpointInformationEpoch(endpoints.epoch())
+                .setPartitionsByUserEndpoint(tellsEndpoints ? endpoints.all() : null);
+        if (assignment != null) {
+            response.setActiveTasks(tasks(assignment, TaskRole.ACTIVE))
+                    .setStandbyTasks(tasks(assignment, TaskRole.STANDBY))
+                    .setWarmupTasks(tasks(assignment, TaskRole.WARMUP));
+        }
+        return new StreamsHeartbeatAnswer(response, plan.missing());
+    }
+
+    private static List<TaskIds> tasks(Map<TaskId, TaskRole> tasks, TaskRole role) {
+        return TaskLists.list(tasks, role, (subtopology, partitions) -> new TaskIds()
+                .setSubtopologyId(subtopology)
+                .setPartitions(partitions));
+    }
+
+    private static StreamsHeartbeatAnswer refused(Refusal refusal) {
+        return new StreamsHeartbeatAnswer(
+                new StreamsGroupHeartbeatResponseData()
+                        .setErrorCode(refusal.error().code())
+                        .setErrorMessage(refusal.message()),
+                List.of());
     }
 
     private List<StreamsStatus> statuses(StreamsGroup group, StreamsMember member, TopicPlan plan, long nowMs) {
@@ -146,22 +170,27 @@ final class StreamsHeartbeats {
     }
 
     /** Handles the heartbeat of a member that leaves, for good or for a while. */
-    private Beaten leave(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
+    private StreamsHeartbeatAnswer leave(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsGroup group = groups.find(beat.groupId(), StreamsGroup.class).orElse(null);
         if (group == null) {
-            return Beaten.refused(members.notFound(beat.groupId(), groups.get(beat.groupId())));
+            return refused(members.notFound(beat.groupId(), groups.get(beat.groupId())));
         }
         Refusal refusal = MemberChecks.leave(group, beat.memberId(), beat.instanceId());
         if (refusal != null) {
-            return Beaten.refused(refusal);
+            return refused(refusal);
         }
         StreamsMember member = Objects.requireNonNull(group.member(beat.memberId()));
-        if (beat.memberEpoch() == StreamsRequest.STATIC_LEAVE_EPOCH) {
+        if (beat.memberEpoch() == LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
             rebalance.park(group, member, turn);
         } else {
             rebalance.remove(group, member, turn);
         }
-        return new Beaten(
-                Errors.NONE, null, beat.memberId(), beat.memberEpoch(), 0, List.of(), null, List.of(), false, 0, null);
+        return new StreamsHeartbeatAnswer(
+                new StreamsGroupHeartbeatResponseData()
+                        .setMemberId(beat.memberId())
+                        .setMemberEpoch(beat.memberEpoch())
+                        .setStatus(List.of())
+                        .setEndpointInformationEpoch(0),
+                List.of());
     }
 }

@@ -1,27 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
-import io.tailrace.cluster.coordinator.CoordinatorRecord;
 import io.tailrace.cluster.coordinator.TimerKey;
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.AdminRequest;
-import io.tailrace.cluster.group.Group;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
-import io.tailrace.cluster.group.GroupKind;
 import io.tailrace.cluster.group.GroupRequest;
 import io.tailrace.cluster.group.GroupTable;
+import io.tailrace.cluster.group.KafkaRequest;
+import io.tailrace.cluster.group.KafkaRequest.Client;
+import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.MemberChecks;
 import io.tailrace.cluster.group.MemberDisconnected;
+import io.tailrace.cluster.group.ModernKind;
 import io.tailrace.cluster.group.Refusal;
 import io.tailrace.cluster.group.consumer.TopicCounts;
-import io.tailrace.cluster.group.streams.StreamsRequest.Described;
-import io.tailrace.cluster.group.streams.StreamsRequest.DescribedMember;
 import io.tailrace.cluster.metadata.ClusterImage;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopologyDescription;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateRequestData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupCurrentMemberAssignmentKey;
@@ -36,42 +39,50 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupTargetAssignment
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTargetAssignmentMetadataValue;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Streams groups (KIP-1071). Applies their records, passes heartbeats to {@link StreamsHeartbeats}, and removes members when
  * their timers expire. The first member that joins an empty classic group replaces it; the offsets stay.
  */
-public final class StreamsKind implements GroupKind {
+public final class StreamsKind extends ModernKind<StreamsGroup> {
 
     /** Something of this group was written; if that is refused, what was kept beside the log must be forgotten. */
     record Changed(String groupId) implements GroupFollowUp {}
 
-    private final GroupTable groups;
     private final StreamsRebalance rebalance;
-    private final MemberChecks members;
     private final StreamsHeartbeats heartbeats;
 
     /** @param image the newest cluster image that this node knows */
     public StreamsKind(StreamsRules rules, GroupTable groups, Supplier<ClusterImage> image) {
+        super(StreamsGroup.class, groups, new MemberChecks("streams", "tasks", rules.maxSize()));
         TopicCounts topics = new TopicCounts(image);
-        this.groups = groups;
         this.rebalance = new StreamsRebalance(rules, groups, topics);
-        this.members = new MemberChecks("streams", "tasks", rules.maxSize());
         this.heartbeats = new StreamsHeartbeats(groups, rebalance, new EndpointMap(topics), members);
     }
 
     @Override
     public boolean serves(GroupRequest request) {
-        return request instanceof StreamsRequest || request instanceof MemberDisconnected;
+        return switch (request) {
+            case AdminRequest.Describe it -> it.type() == GroupType.STREAMS;
+            case KafkaRequest it ->
+                it.message() instanceof StreamsGroupHeartbeatRequestData
+                        || it.message() instanceof StreamsGroupTopologyDescriptionUpdateRequestData;
+            default -> request instanceof MemberDisconnected;
+        };
     }
 
     @Override
     public void decide(GroupRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn) {
         GroupAnswer answer =
                 switch (request) {
-                    case StreamsRequest.Heartbeat beat -> heartbeats.decide(beat, turn);
-                    case StreamsRequest.DescribeTopology report -> note(report);
-                    case StreamsRequest.Describe describe -> describe(describe.groupId());
+                    case KafkaRequest(String id, StreamsGroupHeartbeatRequestData heartbeat, Client client) ->
+                        heartbeats.decide(Heartbeat.parse(heartbeat, client), turn);
+                    case KafkaRequest(
+                            String id,
+                            StreamsGroupTopologyDescriptionUpdateRequestData update,
+                            Client client) -> new KafkaResponse(updateDescription(update));
+                    case AdminRequest.Describe it -> new KafkaResponse(describe(it.groupId()));
                     case MemberDisconnected gone -> disconnected(gone, turn);
                     default -> throw new IllegalArgumentException("not served: " + request.getClass());
                 };
@@ -90,66 +101,52 @@ public final class StreamsKind implements GroupKind {
     }
 
     /** Kept beside the log: the next coordinator asks for it again. */
-    private StreamsRequest.Noted note(StreamsRequest.DescribeTopology report) {
+    private StreamsGroupTopologyDescriptionUpdateResponseData updateDescription(
+            StreamsGroupTopologyDescriptionUpdateRequestData report) {
         StreamsGroup group = find(report.groupId()).orElse(null);
         if (group == null || group.member(report.memberId()) == null) {
-            return new StreamsRequest.Noted(
+            return updateResponse(
                     Errors.UNKNOWN_MEMBER_ID, "Member " + report.memberId() + " is not a member of the group.");
         }
         if (group.topology()
                 .filter(known -> known.epoch() == report.topologyEpoch())
                 .isEmpty()) {
-            return new StreamsRequest.Noted(
+            return updateResponse(
                     Errors.INVALID_REQUEST,
                     "The topology of the group is not that of epoch " + report.topologyEpoch() + ".");
         }
-        if (report.description().isTooLong()) {
+        TopologyDescription description = StreamsDescriptions.convert(report.topologyDescription());
+        if (StreamsDescriptions.isTooLong(description)) {
             group.soft().noteDescription(null);
-            return new StreamsRequest.Noted(
+            return updateResponse(
                     Errors.INVALID_REQUEST,
-                    "The description has more than " + TopologyDescription.MAX_CHARS + " characters.");
+                    "The description has more than " + StreamsDescriptions.MAX_CHARS + " characters.");
         }
-        group.soft().noteDescription(report.description());
-        return new StreamsRequest.Noted(Errors.NONE, null);
+        group.soft().noteDescription(description);
+        return updateResponse(Errors.NONE, null);
     }
 
-    private Described describe(String groupId) {
+    private static StreamsGroupTopologyDescriptionUpdateResponseData updateResponse(
+            Errors error, @Nullable String message) {
+        return new StreamsGroupTopologyDescriptionUpdateResponseData()
+                .setErrorCode(error.code())
+                .setErrorMessage(message);
+    }
+
+    private DescribedGroup describe(String groupId) {
         return find(groupId)
-                .map(group -> new Described(
-                        Errors.NONE,
-                        null,
-                        group.stateName(),
-                        group.epoch(),
-                        group.targetEpoch(),
-                        TaskAssignor.NAME,
-                        group.topology().orElse(null),
-                        rebalance.plan(group).partitions(),
-                        group.soft().description(),
-                        group.members().stream()
-                                .map(member -> new DescribedMember(
-                                        member.memberId(),
-                                        member.traits(),
-                                        member.assignment().memberEpoch(),
-                                        member.assignment().roles(),
-                                        group.target(member.memberId())))
-                                .toList()))
+                .map(group -> StreamsDescriptions.describe(group, rebalance.plan(group)))
                 .orElseGet(() -> {
-                    Refusal refusal = members.notFound(groupId, groups.get(groupId));
-                    return new Described(
-                            refusal.error(), refusal.message(), "", 0, 0, "", null, Map.of(), null, List.of());
+                    Refusal refusal = notFound(groupId);
+                    return new DescribedGroup()
+                            .setGroupId(groupId)
+                            .setErrorCode(refusal.error().code())
+                            .setErrorMessage(refusal.message());
                 });
     }
 
-    private Optional<StreamsGroup> find(String groupId) {
-        return groups.find(groupId, StreamsGroup.class);
-    }
-
     @Override
-    public boolean owns(ApiMessage recordKey) {
-        return groupOf(recordKey).isPresent();
-    }
-
-    private static Optional<String> groupOf(ApiMessage recordKey) {
+    protected Optional<String> groupOf(ApiMessage recordKey) {
         return switch (recordKey) {
             case StreamsGroupMetadataKey key -> Optional.of(key.groupId());
             case StreamsGroupTopologyKey key -> Optional.of(key.groupId());
@@ -162,20 +159,12 @@ public final class StreamsKind implements GroupKind {
     }
 
     @Override
-    public void apply(CoordinatorRecord record) {
-        String groupId = groupOf(record.key()).orElseThrow();
-        if (record.value() == null) {
-            find(groupId).ifPresent(group -> remove(group, record.key()));
-        } else {
-            put(findOrCreate(groupId), record.key(), record.value());
-        }
+    protected StreamsGroup newGroup(String groupId) {
+        return new StreamsGroup(groupId, this, groups.journal());
     }
 
-    private StreamsGroup findOrCreate(String groupId) {
-        return groups.findOrCreate(groupId, StreamsGroup.class, id -> new StreamsGroup(id, this, groups.journal()));
-    }
-
-    private static void put(StreamsGroup group, ApiMessage recordKey, ApiMessage recordValue) {
+    @Override
+    protected void put(StreamsGroup group, ApiMessage recordKey, ApiMessage recordValue) {
         switch (recordValue) {
             case StreamsGroupMetadataValue value -> group.setEpoch(StreamsRecords.read(value));
             case StreamsGroupTopologyValue value -> group.setTopology(StreamsRecords.read(value));
@@ -193,7 +182,8 @@ public final class StreamsKind implements GroupKind {
         }
     }
 
-    private void remove(StreamsGroup group, ApiMessage recordKey) {
+    @Override
+    protected void remove(StreamsGroup group, ApiMessage recordKey) {
         switch (recordKey) {
             case StreamsGroupMetadataKey key -> groups.remove(key.groupId());
             case StreamsGroupTopologyKey key -> group.setTopology(null);
@@ -232,16 +222,12 @@ public final class StreamsKind implements GroupKind {
     public void onRefused(GroupFollowUp followUp, Errors error, Turn<GroupAnswer, GroupFollowUp> turn) {
         find(((Changed) followUp).groupId()).ifPresent(group -> {
             group.soft().forget();
-            group.members().forEach(member -> rebalance.arm(group, member, turn));
+            startTimers(group, turn);
         });
     }
 
     @Override
-    public void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {
-        for (Group each : groups.sorted()) {
-            if (each instanceof StreamsGroup group) {
-                group.members().forEach(member -> rebalance.arm(group, member, turn));
-            }
-        }
+    protected void startTimers(StreamsGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        group.members().forEach(member -> rebalance.arm(group, member, turn));
     }
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+
 import io.tailrace.cluster.coordinator.Turn;
 import io.tailrace.cluster.group.GroupAnswer;
 import io.tailrace.cluster.group.GroupFollowUp;
 import io.tailrace.cluster.group.GroupTable;
 import io.tailrace.cluster.group.consumer.TopicCounts;
 import io.tailrace.cluster.group.streams.StreamsRecords.GroupEpoch;
-import io.tailrace.cluster.group.streams.StreamsRequest.Heartbeat;
 import io.tailrace.cluster.group.streams.StreamsSoftState.Planned;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import java.util.HashMap;
@@ -102,8 +103,9 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
             turn.persist(StreamsRecords.topology(groupId, reported));
             changed = true;
         }
-        if (beat.offsets() != null) {
-            group.soft().noteOffsets(beat.memberId(), beat.offsets());
+        TaskOffsets offsets = beat.offsets();
+        if (offsets != null) {
+            group.soft().noteOffsets(beat.memberId(), offsets);
             changed |= group.epoch() == group.targetEpoch()
                     && warmups(group, candidates(group)).isAnyDone();
         }
@@ -246,7 +248,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     void arm(StreamsGroup group, StreamsMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
         keepAlive(group, member.memberId(), turn);
         if (member.assignment().state() == TaskAssignment.State.UNREVOKED_TASKS
-                && member.assignment().memberEpoch() != StreamsRequest.STATIC_LEAVE_EPOCH) {
+                && member.assignment().memberEpoch() != LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
             awaitRevocation(group, member, turn);
         }
     }

@@ -162,12 +162,10 @@ final class StreamsRecords {
 
     private static List<StreamsGroupTargetAssignmentMemberValue.TaskIds> wanted(
             Map<TaskId, TaskRole> tasks, TaskRole role) {
-        List<StreamsGroupTargetAssignmentMemberValue.TaskIds> ids = new ArrayList<>();
-        TaskLists.partitions(tasks, role)
-                .forEach((subtopology, partitions) -> ids.add(new StreamsGroupTargetAssignmentMemberValue.TaskIds()
+        return TaskLists.list(
+                tasks, role, (subtopology, partitions) -> new StreamsGroupTargetAssignmentMemberValue.TaskIds()
                         .setSubtopologyId(subtopology)
-                        .setPartitions(partitions)));
-        return ids;
+                        .setPartitions(partitions));
     }
 
     static NavigableMap<TaskId, TaskRole> read(StreamsGroupTargetAssignmentMemberValue value) {

@@ -5,6 +5,8 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopologyDescription;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.EndpointToPartitions;
 import org.jspecify.annotations.Nullable;
 
 /** What is kept of a group beside the log: worked out again when it is needed, and forgotten with the coordinator. */
@@ -14,7 +16,7 @@ final class StreamsSoftState {
      * The endpoints for interactive queries. The epoch is a hash of the content, so every coordinator returns the same
      * one.
      */
-    record Endpoints(int epoch, List<StreamsRequest.EndpointTasks> all) {}
+    record Endpoints(int epoch, List<EndpointToPartitions> all) {}
 
     private static final long DESCRIPTION_INTERVAL_MS = 30_000;
 

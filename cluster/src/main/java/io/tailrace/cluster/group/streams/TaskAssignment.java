@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+
 import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -89,7 +91,7 @@ record TaskAssignment(
     /** Of a static member that will be back: what it was giving back is free, the rest waits for it. */
     TaskAssignment parked() {
         return new TaskAssignment(
-                StreamsRequest.STATIC_LEAVE_EPOCH, previousEpoch, state, assigned, Collections.emptyNavigableMap());
+                LEAVE_GROUP_STATIC_MEMBER_EPOCH, previousEpoch, state, assigned, Collections.emptyNavigableMap());
     }
 
     /** Of the member that takes a parked one's place. */

@@ -6,7 +6,7 @@ package io.tailrace.cluster.group.streams;
  *
  * @param subtopology by the id that the application gave it
  */
-public record TaskId(String subtopology, int partition) implements Comparable<TaskId> {
+record TaskId(String subtopology, int partition) implements Comparable<TaskId> {
 
     @Override
     public int compareTo(TaskId other) {

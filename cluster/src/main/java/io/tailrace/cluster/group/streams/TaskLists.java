@@ -6,14 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 
 /** Tasks as messages and records list them: for each role, the partitions of each subtopology. */
-public final class TaskLists {
+final class TaskLists {
 
     private TaskLists() {}
 
     /** The tasks in one role: partitions by subtopology, both sorted if the tasks are. */
-    public static NavigableMap<String, List<Integer>> partitions(Map<TaskId, TaskRole> tasks, TaskRole role) {
+    static NavigableMap<String, List<Integer>> partitions(Map<TaskId, TaskRole> tasks, TaskRole role) {
         NavigableMap<String, List<Integer>> lists = new TreeMap<>();
         tasks.forEach((task, its) -> {
             if (its == role) {
@@ -22,5 +23,13 @@ public final class TaskLists {
             }
         });
         return lists;
+    }
+
+    /** Returns the tasks of one role as message entries, one for each subtopology. */
+    static <T> List<T> list(Map<TaskId, TaskRole> tasks, TaskRole role, BiFunction<String, List<Integer>, T> newEntry) {
+        List<T> entries = new ArrayList<>();
+        partitions(tasks, role)
+                .forEach((subtopology, partitions) -> entries.add(newEntry.apply(subtopology, partitions)));
+        return entries;
     }
 }

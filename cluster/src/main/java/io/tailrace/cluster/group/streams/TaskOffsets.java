@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param positions where its copies end; negative where it runs the task
  * @param ends where the changelogs end, as far as it knows
  */
-public record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
+record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
 
     /** Kafka Streams has lost count. */
     private static final long UNKNOWN = Long.MAX_VALUE;
 
-    public TaskOffsets {
+    TaskOffsets {
         positions = known(positions);
         ends = known(ends);
     }

@@ -2,7 +2,7 @@
 package io.tailrace.cluster.group.streams;
 
 /** What a member does with a task. It has each of its tasks in one role. */
-public enum TaskRole {
+enum TaskRole {
     /** Reads the task's topics, and commits how far it is. */
     ACTIVE,
     /** Keeps a copy of the task's state. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.share;
 
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.access.AccessImage;
@@ -8,9 +9,9 @@ import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.KafkaRequest;
+import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.consumer.PartitionId;
-import io.tailrace.cluster.group.share.ShareRequest.Beaten;
-import io.tailrace.cluster.group.share.ShareRequest.Heartbeat;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -19,9 +20,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -61,14 +68,40 @@ class ShareGroupTest {
                 AccessImage.EMPTY);
     }
 
-    private Beaten beat(String memberId, int epoch) {
-        List<String> topics = epoch == 0 ? List.of("t") : null;
-        return harness.ask(new Heartbeat("g", memberId, epoch, null, "client", "/host", topics), Beaten.class);
+    /** The fields of a heartbeat's answer that the tests check. */
+    private record Result(
+            Errors error, int memberEpoch, @Nullable Set<PartitionId> assignment, ShareRequest.Preparation toPrepare) {}
+
+    private Result beat(String memberId, int epoch) {
+        var request = new ShareGroupHeartbeatRequestData()
+                .setGroupId("g")
+                .setMemberId(memberId)
+                .setMemberEpoch(epoch)
+                .setSubscribedTopicNames(epoch == 0 ? List.of("t") : null);
+        var client = new KafkaRequest.Client("client", "/host", (short) 1, "", topic -> false);
+        var answer = harness.ask(new KafkaRequest("g", request, client), ShareRequest.HeartbeatAnswer.class);
+        var assignment = answer.response().assignment();
+        return new Result(
+                Errors.forCode(answer.response().errorCode()),
+                answer.response().memberEpoch(),
+                assignment == null
+                        ? null
+                        : ids(assignment.topicPartitions().stream().flatMap(topic -> topic.partitions().stream())),
+                answer.toPrepare());
+    }
+
+    private static Set<PartitionId> ids(Stream<Integer> partitions) {
+        return partitions.map(number -> new PartitionId(TOPIC, number)).collect(Collectors.toSet());
+    }
+
+    private DescribedGroup describe() {
+        return (DescribedGroup) harness.ask(new AdminRequest.Describe(GroupType.SHARE, "g"), KafkaResponse.class)
+                .message();
     }
 
     /** Joins, has partitions prepared if it is asked to, and reports again. */
-    private Beaten join(String memberId) {
-        Beaten first = beat(memberId, 0);
+    private Result join(String memberId) {
+        Result first = beat(memberId, 0);
         if (first.toPrepare().isEmpty()) {
             return first;
         }
@@ -91,7 +124,7 @@ class ShareGroupTest {
     @Test
     void membersReadWhatIsPreparedAndNothingElse() {
         topic(2);
-        Beaten first = beat("a", 0);
+        Result first = beat("a", 0);
         assertThat(first.assignment()).isEmpty();
         assertThat(first.toPrepare().starts()).containsOnlyKeys(partitions(2)).containsValue(-1L);
         assertThat(beat("b", 0).toPrepare().isEmpty())
@@ -104,7 +137,7 @@ class ShareGroupTest {
     @Test
     void partitionsThatCouldNotBePreparedAreAskedForAgain() {
         topic(1);
-        Beaten first = beat("a", 0);
+        Result first = beat("a", 0);
         prepared(Set.of());
         assertThat(beat("a", first.memberEpoch()).toPrepare().starts()).hasSize(1);
     }
@@ -112,7 +145,7 @@ class ShareGroupTest {
     @Test
     void aPartitionThatATopicGainsIsReadFromItsFirstRecord() {
         topic(1);
-        Beaten told = join("a");
+        Result told = join("a");
         topic(2);
         assertThat(beat("a", told.memberEpoch()).toPrepare().starts()).isEqualTo(Map.of(new PartitionId(TOPIC, 1), 0L));
     }
@@ -120,7 +153,7 @@ class ShareGroupTest {
     @Test
     void aHeartbeatWithoutNewsWritesNothing() {
         topic(1);
-        Beaten told = join("a");
+        Result told = join("a");
         int written = harness.written().size();
         assertThat(beat("a", told.memberEpoch()).assignment()).isNull();
         assertThat(harness.written()).hasSize(written);
@@ -134,10 +167,11 @@ class ShareGroupTest {
             assertThat(join(member).assignment()).as(member).isNotEmpty();
         }
         int[] readers = new int[3];
-        for (ShareMember member : harness.ask(new ShareRequest.Describe("g"), ShareRequest.Described.class)
-                .members()) {
-            Beaten told = beat(member.memberId(), member.memberEpoch());
-            Set<PartitionId> reads = told.assignment() == null ? member.assigned() : told.assignment();
+        for (var member : describe().members()) {
+            Result told = beat(member.memberId(), member.memberEpoch());
+            Set<PartitionId> reads = told.assignment() == null
+                    ? ids(member.assignment().topicPartitions().stream().flatMap(topic -> topic.partitions().stream()))
+                    : told.assignment();
             assertThat(reads).as(member.memberId()).isNotEmpty();
             reads.forEach(partition -> readers[partition.partition()]++);
         }
@@ -147,7 +181,7 @@ class ShareGroupTest {
     @Test
     void aLostAnswerIsNoReasonToFenceAMember() {
         topic(1);
-        Beaten told = join("a");
+        Result told = join("a");
         join("b");
         assertThat(beat("a", told.memberEpoch()).error()).isEqualTo(Errors.NONE);
         assertThat(beat("a", told.memberEpoch()).error()).isEqualTo(Errors.NONE);
@@ -163,9 +197,7 @@ class ShareGroupTest {
                         .error())
                 .isEqualTo(Errors.NON_EMPTY_GROUP);
         harness.advance(60_000);
-        assertThat(harness.ask(new ShareRequest.Describe("g"), ShareRequest.Described.class)
-                        .state())
-                .isEqualTo("Empty");
+        assertThat(describe().groupState()).isEqualTo("Empty");
         assertThat(harness.ask(new AdminRequest.Delete("g"), AdminRequest.Done.class)
                         .error())
                 .isEqualTo(Errors.NONE);
@@ -176,7 +208,7 @@ class ShareGroupTest {
     void aGroupWhoseMembersAreAwayForLongGoesOnWhereItWas() {
         topic(1);
         join("a");
-        beat("a", ShareRequest.LEAVE_EPOCH);
+        beat("a", LEAVE_GROUP_MEMBER_EPOCH);
         harness.advance(30L * 24 * 60 * 60 * 1000);
         assertThat(beat("b", 0).toPrepare().isEmpty()).isTrue();
     }
@@ -184,11 +216,11 @@ class ShareGroupTest {
     @Test
     void onlyAGroupWithoutMembersForgetsTopics() {
         topic(1);
-        Beaten told = join("a");
+        Result told = join("a");
         ShareRequest.Forget forget = new ShareRequest.Forget("g", Set.of(TOPIC));
         assertThat(harness.ask(forget, ShareRequest.Forgotten.class).error()).isEqualTo(Errors.NON_EMPTY_GROUP);
         assertThat(told.error()).isEqualTo(Errors.NONE);
-        beat("a", ShareRequest.LEAVE_EPOCH);
+        beat("a", LEAVE_GROUP_MEMBER_EPOCH);
         assertThat(harness.ask(forget, ShareRequest.Forgotten.class).partitions())
                 .isEqualTo(partitions(1));
         assertThat(harness.ask(forget, ShareRequest.Forgotten.class).partitions())
@@ -199,7 +231,7 @@ class ShareGroupTest {
     void eachBeginningHasAGreaterStateEpochThanTheOneBefore() {
         topic(1);
         int first = beat("a", 0).toPrepare().stateEpoch();
-        beat("a", ShareRequest.LEAVE_EPOCH);
+        beat("a", LEAVE_GROUP_MEMBER_EPOCH);
         ShareRequest.Move move = new ShareRequest.Move("g", true);
         int second = harness.ask(move, ShareRequest.Reset.class).stateEpoch();
         int third = harness.ask(move, ShareRequest.Reset.class).stateEpoch();

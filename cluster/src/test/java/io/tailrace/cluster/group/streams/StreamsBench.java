@@ -4,6 +4,7 @@ package io.tailrace.cluster.group.streams;
 import io.tailrace.cluster.group.GroupHarness;
 import io.tailrace.cluster.group.GroupMachine;
 import io.tailrace.cluster.group.GroupRules;
+import io.tailrace.cluster.group.KafkaRequest;
 import io.tailrace.cluster.group.TestTopics;
 import io.tailrace.cluster.group.streams.Topology.Copartitioned;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
@@ -11,7 +12,8 @@ import io.tailrace.cluster.group.streams.Topology.TopicSpec;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /** The harness with streams groups, and with topics that the test makes. */
 final class StreamsBench extends GroupHarness {
@@ -50,13 +52,16 @@ final class StreamsBench extends GroupHarness {
         return new TopicSpec(name, partitions, (short) 0, new TreeMap<>());
     }
 
-    StreamsRequest.Beaten ask(StreamsRequest.Heartbeat beat) {
-        StreamsRequest.Beaten beaten = ask(beat, StreamsRequest.Beaten.class);
-        if (beaten.error() == Errors.NONE) {
-            // As the broker does before it answers.
-            beaten.missing().forEach(topic -> topics.topic(topic.name(), topic.partitions()));
-        }
-        return beaten;
+    static KafkaRequest request(ApiMessage message) {
+        return new KafkaRequest(
+                GROUP, message, new KafkaRequest.Client("client", "/127.0.0.1", (short) 1, "", topic -> false));
+    }
+
+    /** Sends a heartbeat and creates the missing topics, as the handler does. */
+    StreamsGroupHeartbeatResponseData heartbeat(KafkaRequest request) {
+        StreamsHeartbeatAnswer answer = ask(request, StreamsHeartbeatAnswer.class);
+        answer.missingTopics().forEach(topic -> topics.topic(topic.name(), topic.partitions()));
+        return answer.response();
     }
 
     Optional<StreamsGroup> findGroup() {

@@ -4,12 +4,15 @@ package io.tailrace.cluster.group.streams;
 import static io.tailrace.cluster.group.streams.StreamsBench.GROUP;
 import static io.tailrace.cluster.group.streams.StreamsBench.WORD_COUNT;
 import static io.tailrace.cluster.group.streams.StreamsBench.spec;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cluster.coordinator.Batch;
 import io.tailrace.cluster.group.AdminRequest;
+import io.tailrace.cluster.group.KafkaRequest;
+import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.group.OffsetRequest;
-import io.tailrace.cluster.group.streams.StreamsRequest.Beaten;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,16 +22,22 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateRequestData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateRequestData.TopologyDescriptionSubtopology;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of a streams group, seen through its requests; after each test the log must say what the machine knows. */
 class StreamsGroupTest {
-
-    private static final TopologyDescription DESCRIPTION = new TopologyDescription(List.of(), List.of());
 
     private final StreamsBench bench = new StreamsBench(StreamsRules.DEFAULT.withInitialDelayMs(0));
     private final StreamsThread a = new StreamsThread(bench, "a", "p");
@@ -39,8 +48,11 @@ class StreamsGroupTest {
         assertThat(bench.replayed()).isEqualTo(bench.replicated());
     }
 
-    private static Set<StreamsStatus.Code> codes(Beaten beaten) {
-        return beaten.statuses().stream().map(StreamsStatus::code).collect(Collectors.toSet());
+    private static Set<StreamsStatus.Code> codes(StreamsGroupHeartbeatResponseData response) {
+        return response.status().stream()
+                .flatMap(status ->
+                        Stream.of(StreamsStatus.Code.values()).filter(code -> code.number() == status.statusCode()))
+                .collect(Collectors.toSet());
     }
 
     private Errors commit(String memberId, int epoch, String topic, int partition) {
@@ -109,10 +121,10 @@ class StreamsGroupTest {
     void aGroupThatWasEmptyIsAssignedAtOnce() {
         bench.topics.topic("text", 2);
         StreamsThread.settle(a);
-        a.leave(StreamsRequest.LEAVE_EPOCH);
+        a.leave(LEAVE_GROUP_MEMBER_EPOCH);
         bench.advance(1_000);
         a.beatAndReconcile();
-        a.leave(StreamsRequest.LEAVE_EPOCH);
+        a.leave(LEAVE_GROUP_MEMBER_EPOCH);
         bench.advance(1);
         assertThat(codes(b.beatAndReconcile())).isEmpty();
         assertThat(b.owned()).hasSize(4);
@@ -155,7 +167,7 @@ class StreamsGroupTest {
         bench.topics.topic("text", 2);
         StreamsThread.settle(a);
         int size = bench.written().size();
-        assertThat(a.beat().assignment()).isNull();
+        assertThat(StreamsThread.assigned(a.beat())).isNull();
         assertThat(bench.written()).hasSize(size);
     }
 
@@ -164,7 +176,7 @@ class StreamsGroupTest {
         bench.topics.topic("text", 2);
         a.beatAndReconcile();
         a.beatInTheDark();
-        assertThat(a.beat().assignment()).hasSize(4);
+        assertThat(StreamsThread.assigned(a.beat())).hasSize(4);
     }
 
     @Test
@@ -191,7 +203,7 @@ class StreamsGroupTest {
         StreamsThread.settle(a, b, c);
         Map<TaskId, TaskRole> lost = Map.copyOf(a.owned());
         Set<TaskId> copied = b.owned().keySet();
-        a.leave(StreamsRequest.LEAVE_EPOCH);
+        a.leave(LEAVE_GROUP_MEMBER_EPOCH);
         StreamsThread.settle(b, c);
         lost.forEach((task, role) -> {
             if (role == TaskRole.ACTIVE && task.subtopology().equals("1")) {
@@ -219,7 +231,7 @@ class StreamsGroupTest {
         StreamsThread before = new StreamsThread(bench, "before", "p", "instance");
         StreamsThread.settle(before, b);
         Map<TaskId, TaskRole> tasks = Map.copyOf(before.owned());
-        before.leave(StreamsRequest.STATIC_LEAVE_EPOCH);
+        before.leave(LEAVE_GROUP_STATIC_MEMBER_EPOCH);
         StreamsThread after = new StreamsThread(bench, "after", "p", "instance");
         after.beatAndReconcile();
         assertThat(after.owned()).isEqualTo(tasks);
@@ -234,10 +246,10 @@ class StreamsGroupTest {
         bench.topics.topic("text", 2);
         StreamsThread.settle(a);
         b.running(other);
-        Beaten refused = b.beat();
-        assertThat(refused.error()).isEqualTo(Errors.INVALID_REQUEST);
-        assertThat(refused.message()).contains("stop");
-        a.leave(StreamsRequest.LEAVE_EPOCH);
+        StreamsGroupHeartbeatResponseData refused = b.beat();
+        assertThat(Errors.forCode(refused.errorCode())).isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(refused.errorMessage()).contains("stop");
+        a.leave(LEAVE_GROUP_MEMBER_EPOCH);
         StreamsThread.settle(b);
         assertThat(b.owned()).containsOnlyKeys(new TaskId("0", 0), new TaskId("0", 1));
     }
@@ -248,7 +260,7 @@ class StreamsGroupTest {
                 0,
                 List.of(new Subtopology(
                         "0", List.of("__consumer_offsets"), List.of(), List.of(), List.of(), List.of(), List.of()))));
-        assertThat(a.beat().error()).isEqualTo(Errors.STREAMS_INVALID_TOPOLOGY);
+        assertThat(Errors.forCode(a.beat().errorCode())).isEqualTo(Errors.STREAMS_INVALID_TOPOLOGY);
         assertThat(bench.findGroup()).isEmpty();
     }
 
@@ -274,37 +286,52 @@ class StreamsGroupTest {
     void membersGetEachOthersEndpoints() {
         bench.topics.topic("text", 2);
         StreamsThread.settle(a, b);
-        assertThat(a.beat().endpoints()).as("no news").isNull();
-        b.leave(StreamsRequest.LEAVE_EPOCH);
-        Beaten told = a.beat();
-        assertThat(Objects.requireNonNull(told.endpoints())).singleElement().satisfies(endpoint -> {
-            assertThat(endpoint.endpoint().host()).isEqualTo("p");
-            assertThat(endpoint.active()).isNotEmpty();
-        });
+        assertThat(a.beat().partitionsByUserEndpoint()).as("no news").isNull();
+        b.leave(LEAVE_GROUP_MEMBER_EPOCH);
+        StreamsGroupHeartbeatResponseData told = a.beat();
+        assertThat(Objects.requireNonNull(told.partitionsByUserEndpoint()))
+                .singleElement()
+                .satisfies(endpoint -> {
+                    assertThat(endpoint.userEndpoint().host()).isEqualTo("p");
+                    assertThat(endpoint.activePartitions()).isNotEmpty();
+                });
     }
 
     @Test
     void oneMemberAfterTheOtherIsAskedForTheDescriptionUntilThereIsOne() {
         bench.topics.topic("text", 2);
-        assertThat(a.beat().wantsDescription()).isTrue();
-        assertThat(b.beat().wantsDescription()).isFalse();
+        assertThat(a.beat().topologyDescriptionRequired()).isTrue();
+        assertThat(b.beat().topologyDescriptionRequired()).isFalse();
         bench.advance(30_000);
-        assertThat(b.beat().wantsDescription()).isTrue();
+        assertThat(b.beat().topologyDescriptionRequired()).isTrue();
         assertThat(describe("nobody", 0)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
         assertThat(describe("b", 1)).isEqualTo(Errors.INVALID_REQUEST);
         assertThat(describe("b", 0)).isEqualTo(Errors.NONE);
         bench.advance(30_000);
-        assertThat(a.beat().wantsDescription()).isFalse();
-        assertThat(bench.ask(new StreamsRequest.Describe(GROUP), StreamsRequest.Described.class)
-                        .description())
-                .isEqualTo(DESCRIPTION);
+        assertThat(a.beat().topologyDescriptionRequired()).isFalse();
+        KafkaResponse described = bench.ask(new AdminRequest.Describe(GroupType.STREAMS, GROUP), KafkaResponse.class);
+        assertThat(((DescribedGroup) described.message()).topologyDescription().subtopologies())
+                .extracting(part -> part.subtopologyId())
+                .containsExactly("0");
     }
 
     private Errors describe(String memberId, int epoch) {
-        return bench.ask(
-                        new StreamsRequest.DescribeTopology(GROUP, memberId, epoch, DESCRIPTION),
-                        StreamsRequest.Noted.class)
-                .error();
+        var update = new StreamsGroupTopologyDescriptionUpdateRequestData()
+                .setGroupId(GROUP)
+                .setMemberId(memberId)
+                .setTopologyEpoch(epoch);
+        update.topologyDescription()
+                .setSubtopologies(List.of(new TopologyDescriptionSubtopology().setSubtopologyId("0")));
+        KafkaResponse response = bench.ask(StreamsBench.request(update), KafkaResponse.class);
+        return Errors.forCode(((StreamsGroupTopologyDescriptionUpdateResponseData) response.message()).errorCode());
+    }
+
+    @Test
+    void rejectsAHeartbeatWithOnlySomeOfItsTaskLists() {
+        KafkaRequest join = a.next();
+        ((StreamsGroupHeartbeatRequestData) join.message()).setWarmupTasks(null);
+        assertThat(bench.heartbeat(join).errorMessage()).contains("sent together");
+        assertThat(bench.findGroup()).isEmpty();
     }
 
     @Test
@@ -313,7 +340,7 @@ class StreamsGroupTest {
         StreamsThread.settle(a);
         AdminRequest.Delete delete = new AdminRequest.Delete(GROUP);
         assertThat(bench.ask(delete, AdminRequest.Done.class).error()).isEqualTo(Errors.NON_EMPTY_GROUP);
-        a.leave(StreamsRequest.LEAVE_EPOCH);
+        a.leave(LEAVE_GROUP_MEMBER_EPOCH);
         assertThat(bench.group().topology()).contains(WORD_COUNT);
         assertThat(bench.ask(delete, AdminRequest.Done.class).error()).isEqualTo(Errors.NONE);
         assertThat(bench.findGroup()).isEmpty();

@@ -2,6 +2,8 @@
 package io.tailrace.cluster.group.streams;
 
 import static io.tailrace.cluster.group.streams.StreamsBench.GROUP;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.JOIN_GROUP_MEMBER_EPOCH;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH;
 
 import io.tailrace.cluster.group.AdminRequest;
 import io.tailrace.cluster.group.Group;
@@ -60,13 +62,13 @@ final class StreamsStatesTest {
         table.state("no group", scene -> {});
         table.state("Empty", scene -> {
             scene.withTopics();
-            scene.m.leave(StreamsRequest.LEAVE_EPOCH);
+            scene.m.leave(LEAVE_GROUP_MEMBER_EPOCH);
         });
         table.state("NotReady", scene -> scene.m.beatAndReconcile());
         table.state("Assigning", scene -> {
             scene.withTopics();
             StreamsThread.settle(scene.m, scene.other);
-            scene.other.leave(StreamsRequest.LEAVE_EPOCH);
+            scene.other.leave(LEAVE_GROUP_MEMBER_EPOCH);
         });
         table.state("Reconciling", scene -> {
             scene.withTopics();
@@ -80,9 +82,9 @@ final class StreamsStatesTest {
                 .running(new Topology(1, List.of()))
                 .next());
         table.request("heartbeat, m", scene -> scene.m.at(epoch(scene)));
-        table.request("heartbeat, m joins again", scene -> scene.m.at(StreamsRequest.JOIN_EPOCH));
+        table.request("heartbeat, m joins again", scene -> scene.m.at(JOIN_GROUP_MEMBER_EPOCH));
         table.request("heartbeat, m of another epoch", scene -> scene.m.at(99));
-        table.request("heartbeat, m leaves", scene -> scene.m.at(StreamsRequest.LEAVE_EPOCH));
+        table.request("heartbeat, m leaves", scene -> scene.m.at(LEAVE_GROUP_MEMBER_EPOCH));
         table.request("heartbeat, unknown member", scene -> new StreamsThread(scene.bench, "x", "r").at(1));
         table.request("connection of m closed", scene -> new MemberDisconnected(GROUP, "m", 1_000));
         table.request("commit, m", scene -> commit("m", epoch(scene)));
@@ -94,7 +96,7 @@ final class StreamsStatesTest {
         table.request(
                 "delete offsets", scene -> new OffsetRequest.Delete(GROUP, List.of(new TopicPartition("text", 0))));
         table.request("delete group", scene -> new AdminRequest.Delete(GROUP));
-        table.request("describe", scene -> new StreamsRequest.Describe(GROUP));
+        table.request("describe", scene -> new AdminRequest.Describe(GroupType.STREAMS, GROUP));
         table.request("describe, classic", scene -> new AdminRequest.Describe(GroupType.CLASSIC, GROUP));
 
         table.event("session timeouts", scene -> scene.bench.advance(45_001));

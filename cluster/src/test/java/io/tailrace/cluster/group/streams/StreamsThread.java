@@ -1,12 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
-import io.tailrace.cluster.group.streams.StreamsRequest.Beaten;
-import io.tailrace.cluster.group.streams.StreamsRequest.Heartbeat;
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.JOIN_GROUP_MEMBER_EPOCH;
+
+import io.tailrace.cluster.group.KafkaRequest;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Endpoint;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskIds;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskOffset;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -60,50 +70,115 @@ final class StreamsThread {
         }
     }
 
-    Heartbeat next() {
-        boolean joins = epoch == 0;
-        Map<TaskId, TaskRole> says = joins ? Map.of() : owned.equals(lastSent) ? null : new TreeMap<>(owned);
-        return new Heartbeat(
-                StreamsBench.GROUP,
-                memberId,
-                epoch,
-                endpointEpoch,
-                instanceId,
-                null,
-                "client",
-                "/127.0.0.1",
-                joins ? 60_000 : -1,
-                joins ? topology : null,
-                says,
-                joins ? processId : null,
-                joins ? new MemberTraits.Endpoint(processId, 80) : null,
-                joins ? Map.of() : null,
-                offsets,
-                false);
+    KafkaRequest next() {
+        StreamsGroupHeartbeatRequestData request = heartbeat(epoch);
+        if (epoch == JOIN_GROUP_MEMBER_EPOCH) {
+            request.setRebalanceTimeoutMs(60_000)
+                    .setTopology(message(topology))
+                    .setProcessId(processId)
+                    .setUserEndpoint(new Endpoint().setHost(processId).setPort(80))
+                    .setClientTags(List.of());
+        }
+        if (epoch == JOIN_GROUP_MEMBER_EPOCH || !owned.equals(lastSent)) {
+            request.setActiveTasks(owned(TaskRole.ACTIVE))
+                    .setStandbyTasks(owned(TaskRole.STANDBY))
+                    .setWarmupTasks(owned(TaskRole.WARMUP));
+        }
+        if (offsets != null) {
+            request.setTaskOffsets(message(offsets.positions())).setTaskEndOffsets(message(offsets.ends()));
+        }
+        return StreamsBench.request(request);
     }
 
-    /** Sends a heartbeat and takes the answer in. */
-    Beaten beat() {
-        Heartbeat next = next();
-        Beaten beaten = bench.ask(next);
-        if (beaten.error() == Errors.FENCED_MEMBER_EPOCH || beaten.error() == Errors.UNKNOWN_MEMBER_ID) {
+    private StreamsGroupHeartbeatRequestData heartbeat(int memberEpoch) {
+        return new StreamsGroupHeartbeatRequestData()
+                .setGroupId(StreamsBench.GROUP)
+                .setMemberId(memberId)
+                .setMemberEpoch(memberEpoch)
+                .setEndpointInformationEpoch(endpointEpoch)
+                .setInstanceId(instanceId);
+    }
+
+    private List<TaskIds> owned(TaskRole role) {
+        return TaskLists.list(owned, role, (subtopology, partitions) -> new TaskIds()
+                .setSubtopologyId(subtopology)
+                .setPartitions(partitions));
+    }
+
+    private static List<TaskOffset> message(Map<TaskId, Long> offsets) {
+        return offsets.entrySet().stream()
+                .map(task -> new TaskOffset()
+                        .setSubtopologyId(task.getKey().subtopology())
+                        .setPartition(task.getKey().partition())
+                        .setOffset(task.getValue()))
+                .toList();
+    }
+
+    private static StreamsGroupHeartbeatRequestData.Topology message(Topology topology) {
+        return new StreamsGroupHeartbeatRequestData.Topology()
+                .setEpoch(topology.epoch())
+                .setSubtopologies(topology.subtopologies().stream()
+                        .map(part -> new Subtopology()
+                                .setSubtopologyId(part.id())
+                                .setSourceTopics(part.sourceTopics())
+                                .setSourceTopicRegex(part.sourcePatterns())
+                                .setStateChangelogTopics(message(part.changelogs()))
+                                .setRepartitionSinkTopics(part.repartitionSinks())
+                                .setRepartitionSourceTopics(message(part.repartitionSources()))
+                                .setCopartitionGroups(part.copartitioned().stream()
+                                        .map(group -> new CopartitionGroup()
+                                                .setSourceTopics(group.sourceTopics())
+                                                .setRepartitionSourceTopics(group.repartitionSources()))
+                                        .toList()))
+                        .toList());
+    }
+
+    private static List<TopicInfo> message(List<Topology.TopicSpec> topics) {
+        return topics.stream()
+                .map(topic -> new TopicInfo().setName(topic.name()).setPartitions(topic.partitions()))
+                .toList();
+    }
+
+    /** Returns the tasks that a response assigns, or null if the assignment has not changed. */
+    static @Nullable NavigableMap<TaskId, TaskRole> assigned(StreamsGroupHeartbeatResponseData response) {
+        if (response.activeTasks() == null) {
+            return null;
+        }
+        NavigableMap<TaskId, TaskRole> tasks = new TreeMap<>();
+        Map.of(
+                        TaskRole.ACTIVE,
+                        response.activeTasks(),
+                        TaskRole.STANDBY,
+                        response.standbyTasks(),
+                        TaskRole.WARMUP,
+                        response.warmupTasks())
+                .forEach((role, lists) -> lists.forEach(list -> list.partitions()
+                        .forEach(partition -> tasks.put(new TaskId(list.subtopologyId(), partition), role))));
+        return tasks;
+    }
+
+    /** Sends a heartbeat and handles the response. */
+    StreamsGroupHeartbeatResponseData beat() {
+        StreamsGroupHeartbeatResponseData response = bench.heartbeat(next());
+        Errors error = Errors.forCode(response.errorCode());
+        if (error == Errors.FENCED_MEMBER_EPOCH || error == Errors.UNKNOWN_MEMBER_ID) {
             abandon();
-        } else if (beaten.error() == Errors.NONE) {
-            if (next.owned() != null && !next.joins()) {
-                lastSent = new TreeMap<>(next.owned());
+        } else if (error == Errors.NONE) {
+            if (epoch != JOIN_GROUP_MEMBER_EPOCH) {
+                lastSent = new TreeMap<>(owned);
             }
-            epoch = beaten.memberEpoch();
-            endpointEpoch = beaten.endpointEpoch();
-            if (beaten.assignment() != null) {
-                given = beaten.assignment();
+            epoch = response.memberEpoch();
+            endpointEpoch = response.endpointInformationEpoch();
+            if (response.activeTasks() != null) {
+                given = assigned(response);
             }
         }
-        return beaten;
+        return response;
     }
 
     /** Sends a heartbeat whose answer gets lost; the next one names its tasks again. */
     void beatInTheDark() {
-        bench.ask(next());
+        bench.heartbeat(next());
         lastSent = null;
     }
 
@@ -114,40 +189,24 @@ final class StreamsThread {
         }
     }
 
-    Beaten beatAndReconcile() {
-        Beaten beaten = beat();
+    StreamsGroupHeartbeatResponseData beatAndReconcile() {
+        StreamsGroupHeartbeatResponseData response = beat();
         reconcile();
-        return beaten;
+        return response;
     }
 
     void leave(int how) {
-        bench.ask(at(how));
+        bench.heartbeat(at(how));
         abandon();
     }
 
     /** A heartbeat in this member epoch, which says nothing that it need not say. */
-    Heartbeat at(int memberEpoch) {
-        if (memberEpoch == StreamsRequest.JOIN_EPOCH) {
+    KafkaRequest at(int memberEpoch) {
+        if (memberEpoch == JOIN_GROUP_MEMBER_EPOCH) {
             abandon();
             return next();
         }
-        return new Heartbeat(
-                StreamsBench.GROUP,
-                memberId,
-                memberEpoch,
-                endpointEpoch,
-                instanceId,
-                null,
-                "client",
-                "/127.0.0.1",
-                -1,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                false);
+        return StreamsBench.request(heartbeat(memberEpoch));
     }
 
     /** Stops working; the next heartbeat joins. */

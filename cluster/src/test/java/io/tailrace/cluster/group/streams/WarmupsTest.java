@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
+import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
@@ -95,7 +96,7 @@ class WarmupsTest {
     @Test
     void aTaskWithoutAnOwnerDoesNotWaitForItsState() {
         joinWithoutCopies(2);
-        a.leave(StreamsRequest.LEAVE_EPOCH);
+        a.leave(LEAVE_GROUP_MEMBER_EPOCH);
         StreamsThread.settle(b);
 
         assertThat(withState(b)).hasSize(2).allSatisfy((task, role) -> assertThat(role)

@@ -5,13 +5,10 @@ import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
-import io.tailrace.cluster.group.AdminRequest;
-import io.tailrace.cluster.group.KafkaResponse;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import java.util.stream.Stream;
 import org.apache.kafka.common.GroupType;
-import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
@@ -19,7 +16,6 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPa
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * ConsumerGroupDescribe, key 69, versions 0 and 1 (KIP-848).
@@ -30,14 +26,20 @@ import org.apache.kafka.common.resource.ResourceType;
  */
 public final class ConsumerGroupDescribeApi implements KafkaApi<ConsumerGroupDescribeRequestData> {
 
+    private static final GroupDescriptions.Format<DescribedGroup> FORMAT = new GroupDescriptions.Format<>(
+            GroupType.CONSUMER,
+            DescribedGroup.class,
+            DescribedGroup::errorCode,
+            ConsumerGroupDescribeApi::topics,
+            DescribedGroup::setAuthorizedOperations,
+            ConsumerGroupDescribeApi::refused);
+
     private final GroupDescriptions descriptions;
     private final MetadataView metadata;
-    private final Authorizer authorizer;
 
     public ConsumerGroupDescribeApi(GroupCoordinators groups, MetadataView metadata, Authorizer authorizer) {
         this.descriptions = new GroupDescriptions(groups, authorizer);
         this.metadata = metadata;
-        this.authorizer = authorizer;
     }
 
     @Override
@@ -51,29 +53,10 @@ public final class ConsumerGroupDescribeApi implements KafkaApi<ConsumerGroupDes
                 .describe(
                         context,
                         request.groupIds(),
-                        new GroupDescriptions.Kind<>(
-                                GroupFeature.CONSUMER.isOff(metadata),
-                                groupId -> new AdminRequest.Describe(GroupType.CONSUMER, groupId),
-                                KafkaResponse.class,
-                                (groupId, response) -> authorized(
-                                        context,
-                                        (DescribedGroup) response.message(),
-                                        request.includeAuthorizedOperations()),
-                                ConsumerGroupDescribeApi::refused))
+                        request.includeAuthorizedOperations(),
+                        GroupFeature.CONSUMER.isOff(metadata),
+                        FORMAT)
                 .map(described -> new ConsumerGroupDescribeResponseData().setGroups(described));
-    }
-
-    private DescribedGroup authorized(RequestContext context, DescribedGroup group, boolean operations) {
-        if (group.groupId().isEmpty()) {
-            return refused("", Errors.INVALID_GROUP_ID);
-        }
-        if (group.errorCode() != Errors.NONE.code()) {
-            return group;
-        }
-        return topics(group)
-                        .allMatch(topic -> authorizer.allows(context, AclOperation.DESCRIBE, ResourceType.TOPIC, topic))
-                ? group.setAuthorizedOperations(descriptions.operations(context, group.groupId(), operations))
-                : refused(group.groupId(), Errors.TOPIC_AUTHORIZATION_FAILED);
     }
 
     private static Stream<String> topics(DescribedGroup group) {
@@ -82,8 +65,7 @@ public final class ConsumerGroupDescribeApi implements KafkaApi<ConsumerGroupDes
                         member.subscribedTopicNames().stream(),
                         Stream.of(member.assignment(), member.targetAssignment())
                                 .flatMap(assignment -> assignment.topicPartitions().stream())
-                                .map(TopicPartitions::topicName)))
-                .distinct();
+                                .map(TopicPartitions::topicName)));
     }
 
     private static DescribedGroup refused(String groupId, Errors error) {

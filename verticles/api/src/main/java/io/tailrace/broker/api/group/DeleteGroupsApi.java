@@ -68,10 +68,10 @@ public record DeleteGroupsApi(GroupCoordinators groups, ShareStates shares, Auth
 
     /** What the group reads as a share group, so that what is kept of it goes too; nothing for others. */
     private Future<Set<PartitionId>> shared(String groupId) {
-        return groups.ask(new ShareRequest.Describe(groupId))
+        return groups.ask(new ShareRequest.ListPrepared(groupId))
                 .map(reply -> reply.map(
-                        ShareRequest.Described.class,
-                        ShareRequest.Described::prepared,
+                        ShareRequest.Partitions.class,
+                        ShareRequest.Partitions::prepared,
                         error -> Set.<PartitionId>of()));
     }
 

@@ -5,8 +5,6 @@ import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
-import io.tailrace.cluster.group.AdminRequest;
-import io.tailrace.cluster.group.KafkaResponse;
 import io.vertx.core.Future;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -43,16 +41,12 @@ public final class DescribeGroupsApi implements KafkaApi<DescribeGroupsRequestDa
     public Future<? extends ApiMessage> handle(RequestContext context, DescribeGroupsRequestData request) {
         boolean operations = request.includeAuthorizedOperations() && context.apiVersion() >= 3;
         return descriptions
-                .describe(
+                .ask(
                         context,
                         request.groups(),
-                        new GroupDescriptions.Kind<>(
-                                false,
-                                groupId -> new AdminRequest.Describe(GroupType.CLASSIC, groupId),
-                                KafkaResponse.class,
-                                (groupId, response) ->
-                                        complete(context, (DescribedGroup) response.message(), operations),
-                                DescribeGroupsApi::refused))
+                        GroupType.CLASSIC,
+                        DescribeGroupsApi::refused,
+                        (groupId, group) -> complete(context, (DescribedGroup) group, operations))
                 .map(described -> new DescribeGroupsResponseData().setGroups(described));
     }
 

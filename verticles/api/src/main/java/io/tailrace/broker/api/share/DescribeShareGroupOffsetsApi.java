@@ -8,8 +8,8 @@ import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.broker.share.ShareStates;
-import io.tailrace.cluster.group.share.ShareRequest.Describe;
-import io.tailrace.cluster.group.share.ShareRequest.Described;
+import io.tailrace.cluster.group.share.ShareRequest.ListPrepared;
+import io.tailrace.cluster.group.share.ShareRequest.Partitions;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
@@ -77,15 +77,15 @@ public final class DescribeShareGroupOffsetsApi implements KafkaApi<DescribeShar
         if (!authorizer.allows(context, AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId())) {
             return Future.succeededFuture(refused(group.groupId(), Errors.GROUP_AUTHORIZATION_FAILED));
         }
-        return groups.ask(new Describe(group.groupId()))
+        return groups.ask(new ListPrepared(group.groupId()))
                 .compose(reply -> reply.map(
-                        Described.class,
+                        Partitions.class,
                         found -> describe(context, group, found),
                         error -> Future.succeededFuture(refused(group.groupId(), error))));
     }
 
     private Future<DescribeShareGroupOffsetsResponseGroup> describe(
-            RequestContext context, DescribeShareGroupOffsetsRequestGroup group, Described found) {
+            RequestContext context, DescribeShareGroupOffsetsRequestGroup group, Partitions found) {
         ClusterImage image = metadata.image();
         DescribeShareGroupOffsetsResponseGroup answer =
                 new DescribeShareGroupOffsetsResponseGroup().setGroupId(group.groupId());
@@ -121,7 +121,7 @@ public final class DescribeShareGroupOffsetsApi implements KafkaApi<DescribeShar
     }
 
     private static Map<String, List<Integer>> asked(
-            ClusterImage image, DescribeShareGroupOffsetsRequestGroup group, Described found) {
+            ClusterImage image, DescribeShareGroupOffsetsRequestGroup group, Partitions found) {
         Map<String, List<Integer>> asked = new TreeMap<>();
         List<DescribeShareGroupOffsetsRequestTopic> topics = group.topics();
         if (topics != null) {

@@ -7,8 +7,6 @@ import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
-import io.tailrace.cluster.group.streams.StreamsRequest.DescribeTopology;
-import io.tailrace.cluster.group.streams.StreamsRequest.Noted;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import org.apache.kafka.common.acl.AclOperation;
@@ -40,20 +38,14 @@ public record StreamsGroupTopologyDescriptionUpdateApi(
         if (!new Permissions(authorizer, context).onGroup(AclOperation.READ, request.groupId())) {
             return Future.succeededFuture(response(Errors.GROUP_AUTHORIZATION_FAILED, null));
         }
-        return groups.ask(new DescribeTopology(
-                        request.groupId(),
-                        request.memberId(),
-                        request.topologyEpoch(),
-                        StreamsDescriptions.read(request.topologyDescription())))
-                .map(reply -> reply.map(
-                        Noted.class,
-                        noted -> response(noted.error(), noted.message()),
-                        error -> response(error, null)));
+        return groups.ask(context, request.groupId(), request)
+                .map(reply -> reply.response(
+                        StreamsGroupTopologyDescriptionUpdateResponseData.class, error -> response(error, null)));
     }
 
     private static StreamsGroupTopologyDescriptionUpdateResponseData response(Errors error, @Nullable String message) {
         return new StreamsGroupTopologyDescriptionUpdateResponseData()
                 .setErrorCode(error.code())
-                .setErrorMessage(message == null && error != Errors.NONE ? error.message() : message);
+                .setErrorMessage(message == null ? error.message() : message);
     }
 }

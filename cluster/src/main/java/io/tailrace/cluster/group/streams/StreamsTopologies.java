@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.broker.api.streams;
+package io.tailrace.cluster.group.streams;
 
-import io.tailrace.cluster.group.streams.Topology;
 import io.tailrace.cluster.group.streams.Topology.Copartitioned;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import io.tailrace.cluster.group.streams.Topology.TopicSpec;
@@ -15,13 +14,13 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.jspecify.annotations.Nullable;
 
 /** Converts topologies of Kafka Streams from heartbeats, and into descriptions. */
-final class StreamsTopologies {
+public final class StreamsTopologies {
 
     private static final Comparator<Copartitioned> ANY_ORDER = Comparator.comparing(Copartitioned::toString);
 
     private StreamsTopologies() {}
 
-    static @Nullable Topology read(StreamsGroupHeartbeatRequestData.@Nullable Topology sent) {
+    public static @Nullable Topology read(StreamsGroupHeartbeatRequestData.@Nullable Topology sent) {
         return sent == null
                 ? null
                 : new Topology(
