@@ -3,7 +3,7 @@ package io.tailrace.cluster.coordinator;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** What a failed append means, to the state and to the client. */
+/** Classifies the errors of a failed append, and translates them for clients. */
 final class AppendErrors {
 
     private AppendErrors() {}
@@ -23,7 +23,7 @@ final class AppendErrors {
         };
     }
 
-    /** What the client of a coordinator hears, as Kafka's coordinators translate it. */
+    /** Returns the error that the client gets, with the same mapping as Kafka's coordinators. */
     static Errors forClient(Errors error) {
         return switch (error) {
             case UNKNOWN_TOPIC_OR_PARTITION,

@@ -3,7 +3,7 @@ package io.tailrace.cluster.coordinator;
 
 import java.util.List;
 
-/** What one append to a coordinator partition holds; one record batch. */
+/** One record batch to append to a coordinator partition. */
 public sealed interface Batch {
 
     /** The producer id of a batch that is part of no transaction. */
@@ -13,7 +13,7 @@ public sealed interface Batch {
     short NO_PRODUCER_EPOCH = -1;
 
     /**
-     * Records.
+     * A batch of data records.
      *
      * @param producerId of the transaction that this is part of, or {@link #NO_PRODUCER_ID}
      * @param timestampMs of every record in the batch
@@ -24,7 +24,7 @@ public sealed interface Batch {
             records = List.copyOf(records);
         }
 
-        /** Upper bound of what the records take in the batch. */
+        /** Returns an upper bound for the size of the records in the batch. */
         public long sizeBytes() {
             long bytes = 0;
             for (EncodedRecord record : records) {

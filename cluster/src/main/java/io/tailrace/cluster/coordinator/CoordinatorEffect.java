@@ -5,7 +5,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What a {@link PartitionCoordinator} wants done.
+ * An action that a {@link PartitionCoordinator} asks its host to perform.
  *
  * @param <A> answers
  */
@@ -29,7 +29,10 @@ public sealed interface CoordinatorEffect<A> {
     /** Answer a request. */
     record Reply<A>(long ticket, A answer) implements CoordinatorEffect<A> {}
 
-    /** Answer a request with an error that is the runtime's, not the coordinator's: loading, not here, not written. */
+    /**
+     * Fails a request with an error of the runtime rather than the state: still loading, not the coordinator, or write
+     * failed.
+     */
     record Refuse<A>(long ticket, Errors error) implements CoordinatorEffect<A> {}
 
     /**

@@ -5,7 +5,7 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What happens to a {@link PartitionCoordinator}.
+ * An input event of a {@link PartitionCoordinator}.
  *
  * @param <Q> requests
  */
@@ -43,16 +43,16 @@ public sealed interface CoordinatorEvent<Q> {
     /** The batch is below the high watermark. */
     record Committed<Q>(long batchId) implements CoordinatorEvent<Q> {}
 
-    /** The batch was refused, or nothing is known of it; see {@link AppendErrors}. */
+    /** The append was rejected, or its outcome is unknown; see {@link AppendErrors}. */
     record AppendFailed<Q>(long batchId, Errors error) implements CoordinatorEvent<Q> {}
 
     /** The time of {@link CoordinatorEffect.WakeAt} has come; extra wake-ups do no harm. */
     record Woken<Q>() implements CoordinatorEvent<Q> {}
 
-    /** One thing in the log. */
+    /** One entry of the replayed log. */
     sealed interface Entry {}
 
-    /** A record, of a transaction or ({@link Batch#NO_PRODUCER_ID}) not. */
+    /** A data record. The producer id is {@link Batch#NO_PRODUCER_ID} outside a transaction. */
     record Stored(CoordinatorRecord record, long producerId) implements Entry {}
 
     /** A transaction marker. */

@@ -5,12 +5,11 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a coordinator's log, as the generated classes of Apache Kafka's own schemas have it
- * (docs/decisions/0006-group-records.md). Never changed once made.
+ * One record of a coordinator's log, in Kafka's generated classes (docs/decisions/0006-group-records.md). Immutable.
  *
- * @param key which thing the record is about; its {@code apiKey()} is the record type
- * @param value what is true of it from now on; null takes it away (a tombstone)
- * @param valueVersion the schema version in which the value is, or was, written; 0 for a tombstone
+ * @param key its {@code apiKey()} is the record type
+ * @param value null for a tombstone
+ * @param valueVersion the schema version of the value; 0 for a tombstone
  */
 public record CoordinatorRecord(ApiMessage key, @Nullable ApiMessage value, short valueVersion) {
 

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CoordinatorRecordCodec {
 
-    /** Which classes a topic's record types have. */
+    /** Creates the key and value objects for a topic's record types. */
     public interface Types {
         /** An empty key of this type; empty if the type is not known. */
         Optional<ApiMessage> newKey(short type);
 
-        /** An empty value of this type, known to have a key. */
+        /** Returns an empty value of this type, which {@link #newKey} must know. */
         ApiMessage newValue(short type);
     }
 

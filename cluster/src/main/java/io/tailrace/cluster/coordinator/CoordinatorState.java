@@ -17,18 +17,19 @@ package io.tailrace.cluster.coordinator;
  */
 public interface CoordinatorState<Q, A, F> {
 
-    /** Answers a request, now or in a later turn: a ticket may be kept and answered by any turn of this state, once. */
+    /** Handles a request. The state may keep the ticket and answer it in a later turn, but only once. */
     void decide(Q request, long ticket, Turn<A, F> turn);
 
     /**
-     * Takes one record into the replicated state. Must depend on nothing but that state and the record, so that replay equals live.
+     * Applies one record to the replicated state. The result must depend only on that state and the record, so that a
+     * replay gives the live state.
      *
-     * @param producerId of the transaction that the record is part of, or {@link Batch#NO_PRODUCER_ID}; records of a transaction count once its
-     *     {@linkplain #applyMarker marker} says commit
+     * @param producerId the producer of the record's transaction, or {@link Batch#NO_PRODUCER_ID}; transactional
+     *     records take effect when a {@linkplain #applyMarker marker} commits them
      */
     void apply(CoordinatorRecord record, long producerId);
 
-    /** Returns what deciding this request would add to the state. */
+    /** Returns how this request would grow the state. */
     default Growth growth(Q request) {
         return Growth.NONE;
     }
@@ -38,18 +39,21 @@ public interface CoordinatorState<Q, A, F> {
         return 0;
     }
 
-    /** The end of a producer's transaction in this partition. */
+    /** Applies the marker that ends a producer's transaction in this partition. */
     default void applyMarker(long producerId, short producerEpoch, boolean committed) {}
 
-    /** The log was replayed to its end: set the timers that the state needs. */
+    /** Called after the log was replayed, so that the state can start its timers. */
     default void onLoaded(Turn<A, F> turn) {}
 
     /** A timer fired. */
     default void onTimer(TimerKey timer, Turn<A, F> turn) {}
 
-    /** The records of the turn that left this follow-up are durable. */
+    /** Called when the records of the turn that registered this follow-up are durable. */
     default void onDurable(F followUp, Turn<A, F> turn) {}
 
-    /** The records of the turn that left this follow-up are not in the log, and the replicated state is as before that turn. */
+    /**
+     * Called when the records of the turn that registered this follow-up were rejected. The replicated state has been
+     * rolled back.
+     */
     default void onRefused(F followUp, org.apache.kafka.common.protocol.Errors error, Turn<A, F> turn) {}
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent")
 public record EncodedRecord(byte[] key, byte @Nullable [] value) {
 
-    /** What a record costs in a batch beyond its key and value: length, attributes, deltas, header count; an upper bound. */
+    /** An upper bound for a record's overhead in a batch: length, attributes, deltas and header count. */
     private static final int OVERHEAD_BYTES = 32;
 
     /** Upper bound of the bytes that this record adds to a batch. */

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.coordinator;
 
-/** What a request would add to the memory of a coordinator. A node that is short of memory rejects requests by it. */
+/**
+ * How a request would grow the state of a coordinator. A node that is short of memory uses this to decide which
+ * requests to reject.
+ */
 public enum Growth {
-    /** Nothing that lasts. The request is always served. */
+    /** The request adds no lasting state, and is always served. */
     NONE,
-    /** A member or an offset of an existing group. */
+    /** The request adds a member or an offset to an existing group. */
     WITHIN_ENTRY,
-    /** A group, a transactional id or a share partition. */
+    /** The request adds a group, a transactional id or a share partition. */
     NEW_ENTRY
 }

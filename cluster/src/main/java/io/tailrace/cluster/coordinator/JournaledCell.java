@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.coordinator;
 
-/** One value whose changes can be taken back through a {@link UndoJournal}. The value must be immutable. */
+/** One value whose changes can be rolled back through an {@link UndoJournal}. The value must be immutable. */
 public final class JournaledCell<V> {
 
     private final UndoJournal journal;

@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A map whose changes can be taken back through a {@link UndoJournal}. Values must be immutable, or journal their own changes. */
+/**
+ * A map whose changes can be rolled back through an {@link UndoJournal}. Values must be immutable, or journal their own
+ * changes.
+ */
 public final class JournaledMap<K, V> {
 
     private final UndoJournal journal;
@@ -73,17 +76,17 @@ public final class JournaledMap<K, V> {
         return entries.isEmpty();
     }
 
-    /** A view, in no order to rely on: sort what goes into responses. */
+    /** Returns a view in unspecified order. Sort it before it goes into a response. */
     public Collection<V> values() {
         return Collections.unmodifiableCollection(entries.values());
     }
 
-    /** A view, in no order to rely on. */
+    /** Returns a view in unspecified order. */
     public Set<K> keys() {
         return Collections.unmodifiableSet(entries.keySet());
     }
 
-    /** A read-only view, in no order to rely on. */
+    /** Returns a read-only view in unspecified order. */
     public Map<K, V> asMap() {
         return Collections.unmodifiableMap(entries);
     }

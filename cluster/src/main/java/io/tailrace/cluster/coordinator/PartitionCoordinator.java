@@ -46,20 +46,20 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorEvent<Q>, CoordinatorEffect<A>> {
 
     /**
-     * Limits.
+     * The limits of one coordinator partition.
      *
-     * @param maxBatchBytes up to which the records of several requests share an append, and of one request until {@link
-     *     #setMaxMessageBytes} is called
-     * @param maxQueuedBytes of records that wait for the append under way
-     * @param maxOpenRequests that wait for an answer
-     * @param reloadDelayMs after a load that failed
+     * @param maxBatchBytes the maximum size of an append that combines several requests; also limits a single request
+     *     until {@link #setMaxMessageBytes} is called
+     * @param maxQueuedBytes the maximum size of the records that wait behind the append in flight
+     * @param maxOpenRequests the maximum number of unanswered requests
+     * @param reloadDelayMs the pause after a failed load
      */
     public record Limits(int maxBatchBytes, long maxQueuedBytes, int maxOpenRequests, long reloadDelayMs) {
         public static final Limits DEFAULT = new Limits(1_000_000, 64L << 20, 100_000, 100);
     }
 
-    /** How long records may wait for others if no request waits for them. */
-    private static final long PATIENCE_MS = 100;
+    /** How long records linger for a larger batch if no request waits for them. */
+    private static final long LINGER_MS = 100;
 
     enum Phase {
         ABSENT,
@@ -96,7 +96,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         this.queue = new WriteQueue<>(0);
     }
 
-    /** Whether requests reach the state. */
+    /** Returns true if the partition is loaded and serves requests. */
     public boolean active() {
         return phase == Phase.ACTIVE;
     }
@@ -116,12 +116,12 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         return journal.heapBytes() + (state == null ? 0 : state.softBytes());
     }
 
-    /** Returns what this request would add to the state. */
+    /** Returns how this request would grow the state. */
     public Growth growth(Q request) {
         return phase == Phase.ACTIVE && state != null ? state.growth(request) : Growth.NONE;
     }
 
-    /** Requests without an answer yet. */
+    /** Returns the number of unanswered requests. */
     public int openRequests() {
         return openTickets.size();
     }
@@ -291,7 +291,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     }
 
     private void refuseAll(Errors error, List<CoordinatorEffect<A>> effects) {
-        // In the order in which they came, so that a run can be repeated.
+        // Sorted by ticket, so that runs are deterministic.
         new TreeSet<>(openTickets).forEach(ticket -> effects.add(new CoordinatorEffect.Refuse<>(ticket, error)));
         openTickets.clear();
     }
@@ -343,7 +343,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         private short producerEpoch = Batch.NO_PRODUCER_EPOCH;
         private long journalStart = journal.mark();
         private @Nullable ApiMessage lastKey;
-        private boolean isPatient;
+        private boolean mayLinger;
 
         OpenTurn(CoordinatorState<Q, A, F> owner, long steadyMs, List<CoordinatorEffect<A>> effects) {
             this.owner = owner;
@@ -380,7 +380,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
 
         @Override
         public void noHurry() {
-            isPatient = true;
+            mayLinger = true;
         }
 
         @Override
@@ -401,7 +401,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
             }
             Batch.Records batch = new Batch.Records(producerId, producerEpoch, nowMs(), records);
             if (batch.sizeBytes() <= maxWriteBytes) {
-                long leavesAtMs = isPatient ? steadyMs + PATIENCE_MS : WriteQueue.AT_ONCE;
+                long leavesAtMs = mayLinger ? steadyMs + LINGER_MS : WriteQueue.AT_ONCE;
                 queue.addRecords(
                         batch,
                         Math.min(maxWriteBytes, limits.maxBatchBytes()),

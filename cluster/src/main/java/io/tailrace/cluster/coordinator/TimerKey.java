@@ -2,7 +2,8 @@
 package io.tailrace.cluster.coordinator;
 
 /**
- * Names one timer of a coordinator partition: setting a key again moves its timer. Implement it with a record, so that equal names are one
- * timer. A timer may only make records, replies and other timers; state that must survive changes by applying records alone.
+ * Identifies one timer of a coordinator partition; setting the same key again reschedules it. Implement it as a record,
+ * so that equal keys are one timer. A timer may write records, reply and set timers, but must not change replicated
+ * state directly.
  */
 public interface TimerKey {}

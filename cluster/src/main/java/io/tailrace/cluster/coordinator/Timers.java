@@ -7,20 +7,22 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timers of one partition, without a clock.
+ * The timers of one partition. The caller supplies the time.
  *
- * <p>Session timers are moved back with every heartbeat and hardly ever fire. Moving one back only writes its new deadline; its place in the
- * heap is put right when some old place comes up, with all others that lie before the next deadline. A heartbeat thus costs one hash look-up, and
- * thousands of members that live cause a wake-up in a session, not one each.
+ * <p>Every heartbeat postpones a session timer, which hardly ever fires. Postponing only writes the new deadline and
+ * leaves a stale heap entry. When a stale entry comes up, all stale entries before the next real deadline are requeued
+ * together. So a heartbeat costs one hash lookup, and thousands of live members cause one wake-up per session timeout.
  */
 final class Timers {
 
-    /** Places put right at once: some hundred microseconds. */
-    private static final int MOST_MOVES = 1_000;
+    /**
+     * The maximum number of heap entries to requeue ahead of time in one call. They take a few hundred microseconds.
+     */
+    private static final int MAX_REQUEUES = 1_000;
 
-    private record Place(long atMs, long sequence, TimerKey key) implements Comparable<Place> {
+    private record HeapEntry(long atMs, long sequence, TimerKey key) implements Comparable<HeapEntry> {
         @Override
-        public int compareTo(Place other) {
+        public int compareTo(HeapEntry other) {
             int byTime = Long.compare(atMs, other.atMs);
             return byTime != 0 ? byTime : Long.compare(sequence, other.sequence);
         }
@@ -28,16 +30,16 @@ final class Timers {
 
     private static final class Timer {
         long deadlineMs;
-        Place place;
+        HeapEntry entry;
 
-        Timer(long deadlineMs, Place place) {
+        Timer(long deadlineMs, HeapEntry entry) {
             this.deadlineMs = deadlineMs;
-            this.place = place;
+            this.entry = entry;
         }
     }
 
     private final Map<TimerKey, Timer> timers = new HashMap<>();
-    private final PriorityQueue<Place> heap = new PriorityQueue<>();
+    private final PriorityQueue<HeapEntry> heap = new PriorityQueue<>();
     private long sequence;
 
     void set(TimerKey key, long deadlineMs) {
@@ -47,8 +49,8 @@ final class Timers {
             return;
         }
         timer.deadlineMs = deadlineMs;
-        if (deadlineMs < timer.place.atMs()) {
-            timer.place = enqueue(key, deadlineMs);
+        if (deadlineMs < timer.entry.atMs()) {
+            timer.entry = enqueue(key, deadlineMs);
         }
     }
 
@@ -68,41 +70,41 @@ final class Timers {
     @Nullable
     TimerKey pollDue(long nowMs) {
         int moves = 0;
-        for (Place head = heap.peek(); head != null; head = heap.peek()) {
+        for (HeapEntry head = heap.peek(); head != null; head = heap.peek()) {
             Timer timer = timers.get(head.key());
-            if (timer != null && timer.place.sequence() != head.sequence()) {
-                timer = null; // it has another place
+            if (timer != null && timer.entry.sequence() != head.sequence()) {
+                timer = null; // superseded by a newer heap entry
             }
             if (timer != null && timer.deadlineMs <= head.atMs()) {
                 return head.atMs() > nowMs ? null : fire(head);
             }
-            if (head.atMs() > nowMs && moves >= MOST_MOVES) {
+            if (head.atMs() > nowMs && moves >= MAX_REQUEUES) {
                 return null;
             }
             heap.remove();
             moves++;
             if (timer != null) {
-                timer.place = enqueue(head.key(), timer.deadlineMs);
+                timer.entry = enqueue(head.key(), timer.deadlineMs);
             }
         }
         return null;
     }
 
-    private TimerKey fire(Place head) {
+    private TimerKey fire(HeapEntry head) {
         heap.remove();
         timers.remove(head.key());
         return head.key();
     }
 
-    /** When to ask {@link #pollDue} next, at the latest; {@link Long#MAX_VALUE} if never. */
+    /** Returns the latest time at which to call {@link #pollDue} again, or {@link Long#MAX_VALUE}. */
     long nextWakeMs() {
-        Place head = heap.peek();
+        HeapEntry head = heap.peek();
         return head == null ? Long.MAX_VALUE : head.atMs();
     }
 
-    private Place enqueue(TimerKey key, long deadlineMs) {
-        Place place = new Place(deadlineMs, sequence++, key);
-        heap.add(place);
-        return place;
+    private HeapEntry enqueue(TimerKey key, long deadlineMs) {
+        HeapEntry entry = new HeapEntry(deadlineMs, sequence++, key);
+        heap.add(entry);
+        return entry;
     }
 }

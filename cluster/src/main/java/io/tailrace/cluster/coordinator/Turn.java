@@ -4,7 +4,7 @@ package io.tailrace.cluster.coordinator;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What a {@link CoordinatorState} may do while it takes in one event. Valid during that call only.
+ * The operations that a {@link CoordinatorState} may use while it handles one event. Valid during that call only.
  *
  * @param <A> answers
  * @param <F> follow-ups
@@ -12,17 +12,17 @@ import org.apache.kafka.common.protocol.Errors;
 public interface Turn<A, F> {
 
     /**
-     * The system clock, milliseconds since the epoch: for times in records, and to compare with them. It can step in both directions, so what
-     * times out uses {@link #setTimer} or {@link #steadyMs}.
+     * Returns the system time in epoch milliseconds, for timestamps in records. It can jump in both directions, so
+     * timeouts must use {@link #setTimer} or {@link #steadyMs}.
      */
     long nowMs();
 
-    /** A clock without steps. Its values mean nothing to other nodes, nor after a restart. */
+    /** Returns a monotonic time. It is meaningless on other nodes and after a restart. */
     long steadyMs();
 
     /**
-     * Writes a record: it is applied before this call returns, and it goes to the log with the other records of the turn in one batch, all or
-     * none of them, unless {@link #divide} allowed otherwise.
+     * Applies a record at once and queues it for the log. The records of a turn are written atomically in one batch,
+     * unless {@link #divide} splits them.
      */
     void persist(CoordinatorRecord record);
 
@@ -32,33 +32,35 @@ public interface Turn<A, F> {
     /** Ends a producer's transaction in this partition: applied at once, and written as a control batch of its own. */
     void writeMarker(long producerId, short producerEpoch, int coordinatorEpoch, boolean committed);
 
-    /** The records before this call and those after it need not be in one batch. For long clean-ups. */
+    /** Allows the records before and after this call to go into separate batches. Used by long clean-ups. */
     void divide();
 
     /**
-     * The records of this turn, and its answers, may wait a moment for the next ones: for work that no client waits
-     * for.
+     * Lets this turn's records and replies linger briefly for a larger batch. Use it only if no client waits for them.
      */
     void noHurry();
 
     /**
-     * Answers a request once all that was written so far, by this turn and by earlier ones, is durable. An answer never has state that
-     * could still be taken back.
+     * Answers a request once all records of this and earlier turns are durable, so that it never shows state that could
+     * be rolled back.
      */
     void reply(long ticket, A answer);
 
     /** Answers a request without waiting for the log: for answers that depend on soft state alone, such as a heartbeat's. */
     void replyNow(long ticket, A answer);
 
-    /** Refuses a request at once with an error that says nothing of the state. */
+    /** Fails a request at once. The error must not depend on the replicated state. */
     void refuse(long ticket, Errors error);
 
-    /** Wants {@link CoordinatorState#onDurable} or {@link CoordinatorState#onRefused} called when the fate of what was written so far is known. */
+    /**
+     * Registers a call of {@link CoordinatorState#onDurable} or {@link CoordinatorState#onRefused} for when the outcome
+     * of the writes so far is known.
+     */
     void followUp(F followUp);
 
     /** Sets or moves a timer, which fires after this time. A negative time fires at the next wake-up. */
     void setTimer(TimerKey key, long afterMs);
 
-    /** Forgets a timer; nothing happens if it is not set. */
+    /** Cancels a timer, if it is set. */
     void cancelTimer(TimerKey key);
 }

@@ -4,16 +4,16 @@ package io.tailrace.cluster.coordinator;
 import java.util.ArrayDeque;
 
 /**
- * How to take back what was applied before it was durable.
+ * Rolls back changes that were applied before they were durable.
  *
- * <p>A record is applied to the state as soon as it is decided, so that the next request sees it; the log may still refuse it. Each change
- * of a {@link JournaledMap} or {@link JournaledCell} therefore leaves its inverse here. Marks are positions in the journal: durable changes
- * are forgotten from the front, refused ones undone from the back. Only changes in flight are held, so the journal is as small as the
- * write queue. Nothing is noted while the log is replayed.
+ * <p>A record is applied at once, so that the next request sees it, but the log may still reject it. So each change of
+ * a {@link JournaledMap} or {@link JournaledCell} adds its inverse here. Marks are positions in the journal. Durable
+ * changes are dropped from the front, and rejected ones are undone from the back. The journal holds only changes in
+ * flight, and records nothing during a replay.
  */
 public final class UndoJournal {
 
-    /** Puts one value back. */
+    /** Restores one value. */
     interface Undo {
         void undo();
     }
@@ -23,7 +23,7 @@ public final class UndoJournal {
     private boolean recording;
     private long heapBytes;
 
-    /** Notes changes from now on; before this call none is noted. */
+    /** Starts recording changes. */
     void startRecording() {
         recording = true;
     }
@@ -34,7 +34,7 @@ public final class UndoJournal {
         }
     }
 
-    /** Whether changes are noted; containers need not make an inverse when they are not. */
+    /** Returns true if changes are recorded. Otherwise containers need not allocate an inverse. */
     boolean recording() {
         return recording;
     }
@@ -44,7 +44,7 @@ public final class UndoJournal {
         return forgotten + entries.size();
     }
 
-    /** Everything before {@code mark} is durable. */
+    /** Drops the entries before {@code mark}, whose changes are durable. */
     void forgetBefore(long mark) {
         while (forgotten < mark) {
             entries.removeFirst();
@@ -52,7 +52,7 @@ public final class UndoJournal {
         }
     }
 
-    /** Takes back everything from {@code mark} on, newest first. */
+    /** Undoes all changes from {@code mark} on, newest first. */
     void rollBackTo(long mark) {
         while (mark() > mark) {
             entries.removeLast().undo();

@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches on their way to the log, in order: at most one under way at the head, those that gather behind it, and with each batch the
- * answers that its durability lets go. A turn's records join the last batch while it has room and has not left.
+ * The batches that wait for the log, each with the replies to send when it is durable. At most the first batch is in
+ * flight. A turn's records join the last batch if it has room and is not in flight.
  */
 final class WriteQueue<A, F> {
 
     /** An answer that waits for a batch. */
     record HeldReply<A>(long ticket, A answer) {}
 
-    /** One batch, and what depends on it. */
+    /** One batch, with the replies and follow-ups that wait for it. */
     static final class Unit<A, F> {
         private final long id;
         private final Batch batch;
@@ -61,12 +61,12 @@ final class WriteQueue<A, F> {
         }
     }
 
-    /** A time that has always passed. */
+    /** A send time that is always in the past. */
     static final long AT_ONCE = Long.MIN_VALUE;
 
     private final ArrayDeque<Unit<A, F>> units = new ArrayDeque<>();
     private long nextBatchId;
-    private boolean underWay;
+    private boolean inFlight;
     private long queuedBytes;
 
     WriteQueue(long firstBatchId) {
@@ -78,7 +78,7 @@ final class WriteQueue<A, F> {
         return nextBatchId;
     }
 
-    /** Nothing waits and nothing is under way: all that was written is durable. */
+    /** Returns true if no batch is queued or in flight, so all writes are durable. */
     boolean idle() {
         return units.isEmpty();
     }
@@ -88,10 +88,10 @@ final class WriteQueue<A, F> {
     }
 
     /**
-     * Adds the records of one turn, whole.
+     * Adds the records of one turn to a single batch.
      *
      * @param maxBatchBytes they join the last batch only if it stays within this size
-     * @param leavesAtMs until when they may wait for others to go with
+     * @param leavesAtMs the time until which they may linger
      */
     void addRecords(Batch.Records added, int maxBatchBytes, long journalStart, long journalEnd, long leavesAtMs) {
         long bytes = added.sizeBytes();
@@ -123,10 +123,10 @@ final class WriteQueue<A, F> {
         return unit;
     }
 
-    /** The last batch if it has not left yet. */
+    /** Returns the last batch, or null if it is in flight or there is none. */
     private @Nullable Unit<A, F> openTail() {
-        boolean onlyTheOneUnderWay = underWay && units.size() == 1;
-        return onlyTheOneUnderWay ? null : units.peekLast();
+        boolean onlyBatchIsInFlight = inFlight && units.size() == 1;
+        return onlyBatchIsInFlight ? null : units.peekLast();
     }
 
     /** Lets answers and follow-ups wait for the last batch; there must be one. */
@@ -136,44 +136,49 @@ final class WriteQueue<A, F> {
         last.followUps.addAll(followUps);
     }
 
-    /** The last batch goes as soon as it can: a request waits for it. */
+    /** Ends the linger time of the last batch, because a request waits for it. */
     void hurryLast() {
         units.getLast().leavesAtMs = AT_ONCE;
     }
 
-    /** The next batch to write; null if one is under way, none waits, or the only one has time. */
+    /**
+     * Returns the next batch to write. Returns null if one is in flight, none is queued, or the only one still lingers.
+     */
     @Nullable
     Unit<A, F> startNext(long nowMs) {
-        if (underWay || units.isEmpty() || nowMs < leavesAtMs()) {
+        if (inFlight || units.isEmpty() || nowMs < leavesAtMs()) {
             return null;
         }
-        underWay = true;
+        inFlight = true;
         return units.getFirst();
     }
 
-    /** Until when the first batch may wait for others; it does not if there is one behind it. */
+    /** Returns the end of the first batch's linger time. It does not linger if another batch is queued. */
     private long leavesAtMs() {
         return units.size() == 1 ? units.getFirst().leavesAtMs : AT_ONCE;
     }
 
-    /** When {@link #startNext}, which has just returned null, is to be asked again if nothing happens before. */
+    /** Returns the time at which to call {@link #startNext} again, after it returned null. */
     long wakeAtMs() {
-        return underWay || units.isEmpty() ? Long.MAX_VALUE : leavesAtMs();
+        return inFlight || units.isEmpty() ? Long.MAX_VALUE : leavesAtMs();
     }
 
-    /** Takes out the batch under way; null if this is not it (an answer from before a reload). */
+    /**
+     * Removes and returns the batch in flight. Returns null if the id does not match, as for a result from before a
+     * reload.
+     */
     @Nullable
     Unit<A, F> settle(long batchId) {
         Unit<A, F> head = units.peekFirst();
-        if (!underWay || head == null || head.id != batchId) {
+        if (!inFlight || head == null || head.id != batchId) {
             return null;
         }
-        underWay = false;
+        inFlight = false;
         queuedBytes -= head.sizeBytes;
         return units.removeFirst();
     }
 
-    /** Takes out everything that waits. */
+    /** Removes and returns all queued batches. */
     List<Unit<A, F>> drain() {
         List<Unit<A, F>> all = List.copyOf(units);
         units.clear();

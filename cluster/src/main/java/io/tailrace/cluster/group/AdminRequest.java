@@ -9,7 +9,7 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests of administrators about groups of any kind. */
+/** Admin requests that apply to groups of every kind. */
 public sealed interface AdminRequest extends GroupRequest {
 
     /**
@@ -25,7 +25,7 @@ public sealed interface AdminRequest extends GroupRequest {
         }
     }
 
-    /** In no order. */
+    /** The groups, in no particular order. */
     record Listed(List<Listing> groups) implements GroupAnswer {}
 
     record Listing(String groupId, String protocolType, String state, String type) {}
@@ -40,13 +40,15 @@ public sealed interface AdminRequest extends GroupRequest {
 
     record Positions(List<Position> positions) implements GroupAnswer {}
 
-    /** Where a group is in a partition. */
+    /** The committed offset of a group in one partition. */
     record Position(String groupId, TopicPartition partition, long offset) {}
 
     /** Describes a group of this type. Answered with a {@link KafkaResponse}: the {@code DescribedGroup} of the type's own response. */
     record Describe(GroupType type, String groupId) implements AdminRequest {}
 
-    /** Gives a new or empty classic group the members that it has in another cluster. Answered with {@link Done}. */
+    /**
+     * Copies the members of a group in another cluster into a new or empty classic group. Answered with {@link Done}.
+     */
     record TakeOver(String groupId, DescribedGroup original) implements AdminRequest {
         @Override
         public boolean joins() {
@@ -57,6 +59,8 @@ public sealed interface AdminRequest extends GroupRequest {
     /** Deletes a group and its offsets. Answered with {@link Done}. */
     record Delete(String groupId) implements AdminRequest {}
 
-    /** @param message for people; null without one */
+    /**
+     * @param message the error message, or null
+     */
     record Done(Errors error, @Nullable String message) implements GroupAnswer {}
 }

@@ -14,7 +14,7 @@ public interface Group {
 
     GroupType type();
 
-    /** The kind that runs it. */
+    /** Returns the protocol implementation that handles this group. */
     GroupKind kind();
 
     /** The protocol type ({@code consumer}, {@code connect}, …); empty for a group that only holds offsets. */
@@ -23,10 +23,10 @@ public interface Group {
     /** The state by Kafka's name, as ListGroups shows it. */
     String stateName();
 
-    /** Whether it has no members. */
+    /** Returns true if the group has no members. */
     boolean isEmpty();
 
-    /** Whether there is something to keep of it though it has neither members nor committed offsets. */
+    /** Returns true if the group must be kept even without members and committed offsets. */
     default boolean outlivesItsOffsets() {
         return false;
     }
@@ -37,25 +37,30 @@ public interface Group {
     /** Checks a request for offsets. Only members of the newer protocols send a member id and an epoch. */
     Errors acceptFetch(OffsetRequest.Fetch fetch);
 
-    /** Whether offsets may be deleted one by one (a subscribed topic's may not even then). */
+    /** Checks whether individual offsets may be deleted. The offsets of subscribed topics are never deleted. */
     Errors acceptOffsetDelete();
 
-    /** Whether the group may be deleted. */
+    /** Checks whether the group may be deleted. */
     Errors acceptDelete();
 
-    /** Whether a member reads this topic; if the group does not know, as with foreign protocol types, whether one might. */
+    /**
+     * Returns true if a member reads this topic, or if the subscriptions are unknown, as with foreign protocol types.
+     */
     boolean mayReadTopic(String topic);
 
-    /** When an offset of this group begins to age. */
+    /** Returns the time at which the offset's retention period starts. */
     OffsetAge offsetAge(String topic, CommittedOffset offset);
 
-    /** The records that take the group away, without its offsets; at least one, also if the group itself was never written. */
+    /**
+     * Returns the tombstones that delete the group, but not its offsets. There is at least one, even if the group was
+     * never written.
+     */
     List<CoordinatorRecord> tombstones();
 
     /**
-     * When an offset begins to age (KIP-211).
+     * The start of an offset's retention period (KIP-211).
      *
-     * @param sinceMs the moment; {@link Long#MAX_VALUE} for an offset that is in use and does not age
+     * @param sinceMs {@link Long#MAX_VALUE} if the offset is in use and does not expire
      */
     record OffsetAge(long sinceMs) {
         public static final OffsetAge IN_USE = new OffsetAge(Long.MAX_VALUE);

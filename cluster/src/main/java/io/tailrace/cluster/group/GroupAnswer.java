@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group;
 
-/** The answer to a {@link GroupRequest}; which one belongs to which request stands at the request. Immutable. */
+/** The answer to a {@link GroupRequest}. Each request documents the type of its answer. Immutable. */
 public interface GroupAnswer {}

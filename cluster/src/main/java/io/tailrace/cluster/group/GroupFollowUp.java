@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group;
 
-/** A notice for the {@link GroupKind} that left it, when its records are durable or refused. */
+/** A callback token. The {@link GroupKind} that registered it gets it back when its records are durable or rejected. */
 public interface GroupFollowUp {}

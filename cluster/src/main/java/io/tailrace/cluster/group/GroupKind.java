@@ -18,30 +18,30 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public interface GroupKind {
 
-    /** Whether it can decide this request. */
+    /** Returns true if this kind can handle the request. */
     boolean serves(GroupRequest request);
 
-    /** As {@link io.tailrace.cluster.coordinator.CoordinatorState#decide}. */
+    /** Handles a request; see {@link io.tailrace.cluster.coordinator.CoordinatorState#decide}. */
     void decide(GroupRequest request, long ticket, Turn<GroupAnswer, GroupFollowUp> turn);
 
-    /** Whether records with this key are its own. */
+    /** Returns true if records with this key belong to this kind. */
     boolean owns(ApiMessage recordKey);
 
-    /** Takes in one of its own records. */
+    /** Applies a record that belongs to this kind. */
     void apply(CoordinatorRecord record);
 
-    /** Whether this timer is its own. */
+    /** Returns true if this kind set the timer. */
     boolean owns(TimerKey timer);
 
     default void onTimer(TimerKey timer, Turn<GroupAnswer, GroupFollowUp> turn) {}
 
-    /** Whether this follow-up is its own. */
+    /** Returns true if this kind registered the follow-up. */
     boolean owns(GroupFollowUp followUp);
 
     default void onDurable(GroupFollowUp followUp, Turn<GroupAnswer, GroupFollowUp> turn) {}
 
     default void onRefused(GroupFollowUp followUp, Errors error, Turn<GroupAnswer, GroupFollowUp> turn) {}
 
-    /** The partition was replayed: build soft state and set timers for the groups of this kind in the table. */
+    /** Called after the partition was replayed. Builds the soft state and starts the timers of this kind's groups. */
     default void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {}
 }

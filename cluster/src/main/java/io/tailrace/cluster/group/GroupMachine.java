@@ -43,10 +43,10 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
         EXPIRE
     }
 
-    /** The heap of a parsed record and of its key, apart from their variable parts. */
+    /** The estimated heap size of a parsed record and its key, without their variable parts. */
     private static final int RECORD_BYTES = 400;
 
-    /** Parsed assignments are sets of objects, so a serialized byte takes about this many. A classic group keeps them unparsed. */
+    /** Heap bytes for each serialized byte of a parsed assignment. Classic groups keep their assignments unparsed. */
     private static final int PARSED_FACTOR = 8;
 
     private static final int CLASSIC_FACTOR = 2;
@@ -61,12 +61,11 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
     /** The estimated heap of each live record that is not an offset. It measures all kinds of groups alike. */
     private final JournaledMap<ApiMessage, Long> recordBytes;
 
-    /** Offsets come in runs of one topic, which share this instance. */
+    /** Consecutive offsets usually belong to one topic, so they share this instance to save heap. */
     private Uuid lastTopicId = Uuid.ZERO_UUID;
 
     /**
-     * @param furtherKinds makes the kinds beside the classic one, in the order in which they are asked; each gets the table they share, and
-     *     the way to take over classic groups
+     * @param furtherKinds factories for the kinds other than classic, in the order in which they are offered a request
      */
     public GroupMachine(
             GroupRules rules,
@@ -118,7 +117,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
 
     private GroupKind kindFor(GroupRequest request, Turn<GroupAnswer, GroupFollowUp> turn) {
         Group group = groups.get(request.groupId());
-        if (group != null && group.isEmpty() && request.refounds(group.type())) {
+        if (group != null && group.isEmpty() && request.replacesEmptyGroup(group.type())) {
             group.tombstones().forEach(turn::persist);
             group = classic.newGroup(request.groupId());
             groups.put(group);
@@ -202,7 +201,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
                 return;
             }
         }
-        // A record of a kind that this broker does not run: it stays in the log for one that does.
+        // This broker does not know the record's kind. The record stays in the log for a broker that does.
     }
 
     private void weigh(CoordinatorRecord record, int factor) {
@@ -230,7 +229,7 @@ public final class GroupMachine implements CoordinatorState<GroupRequest, GroupA
 
     @Override
     public void onLoaded(Turn<GroupAnswer, GroupFollowUp> turn) {
-        // A group that gave its id up is gone from the log; the offsets that it left need one to age in.
+        // Offsets can outlive the records of their group. They need a group in order to expire.
         offsets.groupIds().forEach(this::addOffsetGroup);
         kinds.forEach(kind -> kind.onLoaded(turn));
         turn.setTimer(OwnTimer.EXPIRE, rules.expiryCheckMs());

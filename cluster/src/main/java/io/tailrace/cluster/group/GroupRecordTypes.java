@@ -29,7 +29,7 @@ public final class GroupRecordTypes implements CoordinatorRecordCodec.Types {
 
     @Override
     public Optional<ApiMessage> newKey(short type) {
-        // The key of Kafka 0.8 has the fields of its successor and means the same.
+        // The key of Kafka 0.8 has the same fields and meaning as the current one.
         return type == LEGACY_OFFSET_COMMIT
                 ? Optional.of(new OffsetCommitKey())
                 : Optional.ofNullable(byId.get(type)).map(CoordinatorRecordType::newRecordKey);

@@ -9,11 +9,14 @@ import org.apache.kafka.common.GroupType;
  */
 public interface GroupRequest {
 
-    /** The group asked about; empty for a request that is about the whole partition. */
+    /** Returns the group id, or an empty string if the request concerns the whole partition. */
     String groupId();
 
-    /** Whether this request replaces an empty group of this other type that has its id; the offsets stay. */
-    default boolean refounds(GroupType other) {
+    /**
+     * Returns true if this request replaces an empty group of the given type that has the same id. The offsets are
+     * kept.
+     */
+    default boolean replacesEmptyGroup(GroupType other) {
         return false;
     }
 

@@ -2,15 +2,16 @@
 package io.tailrace.cluster.group;
 
 /**
- * What an operator decides about groups; Kafka's property names in brackets.
+ * The broker's group settings, with Kafka's property names in brackets.
  *
  * @param minSessionTimeoutMs [group.min.session.timeout.ms]
  * @param maxSessionTimeoutMs [group.max.session.timeout.ms]
- * @param maxSize members a classic group may have [group.max.size]
+ * @param maxSize the maximum number of members of a classic group [group.max.size]
  * @param initialRebalanceDelayMs [group.initial.rebalance.delay.ms]
- * @param offsetMetadataMaxBytes of the text committed with an offset, in UTF-16 units as Kafka counts [offset.metadata.max.bytes]
+ * @param offsetMetadataMaxBytes of the text committed with an offset, in UTF-16 units as Kafka counts
+ *     [offset.metadata.max.bytes]
  * @param offsetsRetentionMs [offsets.retention.minutes]
- * @param expiryCheckMs how often expired offsets are looked for [offsets.retention.check.interval.ms]
+ * @param expiryCheckMs the interval between checks for expired offsets [offsets.retention.check.interval.ms]
  */
 public record GroupRules(
         int minSessionTimeoutMs,

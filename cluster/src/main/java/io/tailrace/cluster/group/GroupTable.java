@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All groups of one partition, of every kind, by id: an id names one group, whatever its kind. */
+/** All groups of one partition by id. Groups of different kinds share one namespace. */
 public final class GroupTable {
 
-    /** The heap of a group without members and offsets, with the map for its offsets. */
+    /** The estimated heap size of a group without members and offsets, including its empty offset map. */
     private static final int GROUP_BYTES = 800;
 
     private final UndoJournal journal;
@@ -24,7 +24,7 @@ public final class GroupTable {
         this.groups = new JournaledMap<>(journal, (groupId, group) -> GROUP_BYTES + 2L * groupId.length());
     }
 
-    /** For the {@code Journaled…} containers of groups in this table. */
+    /** Returns the journal for the {@code Journaled…} containers of the groups in this table. */
     public UndoJournal journal() {
         return journal;
     }
@@ -33,15 +33,15 @@ public final class GroupTable {
         return groups.get(groupId);
     }
 
-    /** The group under this id if it is of this class. */
+    /** Returns the group with this id if it has the given class. */
     public <G extends Group> Optional<G> find(String groupId, Class<G> kind) {
         Group group = groups.get(groupId);
         return kind.isInstance(group) ? Optional.of(kind.cast(group)) : Optional.empty();
     }
 
     /**
-     * The group that a record read from the log is of. Compaction keeps no order between keys: any record of a group may be the first of it, and it ends
-     * one of another kind.
+     * Returns the group that a replayed record belongs to, and creates it if needed. After compaction any record of a
+     * group may come first. The new group replaces a group of another kind with the same id.
      */
     public <G extends Group> G findOrCreate(String groupId, Class<G> kind, Function<String, G> made) {
         return find(groupId, kind).orElseGet(() -> {
@@ -51,7 +51,7 @@ public final class GroupTable {
         });
     }
 
-    /** Adds a group, or replaces the one with its id. Undone with the write that it belongs to. */
+    /** Adds or replaces a group. The change is rolled back if its write fails. */
     public void put(Group group) {
         groups.put(group.groupId(), group);
     }
@@ -60,12 +60,12 @@ public final class GroupTable {
         groups.remove(groupId);
     }
 
-    /** In no order; valid until the next change. */
+    /** Returns an unordered view, which is valid until the next change. */
     Collection<Group> all() {
         return groups.values();
     }
 
-    /** A copy, sorted by id. */
+    /** Returns a copy, sorted by group id. */
     public List<Group> sorted() {
         return groups.values().stream()
                 .sorted(Comparator.comparing(Group::groupId))

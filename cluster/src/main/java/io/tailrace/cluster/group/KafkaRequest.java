@@ -31,7 +31,7 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
      */
     public record Client(String id, String host, short apiVersion, String uniqueText, Predicate<String> mayDescribe) {
 
-        /** An id for a new member, as Kafka makes it. */
+        /** Returns an id for a new member, in Kafka's format. */
         public String newMemberId(@Nullable String instanceId) {
             return (instanceId == null ? id : instanceId) + '-' + uniqueText;
         }
@@ -46,7 +46,7 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
     }
 
     @Override
-    public boolean refounds(GroupType other) {
+    public boolean replacesEmptyGroup(GroupType other) {
         return message instanceof JoinGroupRequestData && (other == GroupType.CONSUMER || other == GroupType.STREAMS);
     }
 

@@ -10,16 +10,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks that heartbeats of consumer, streams and share groups have in common, with Kafka's errors and messages. A check returns null if it
- * has no objection.
+ * The checks that heartbeats of consumer, streams and share groups have in common, with Kafka's errors and messages. A
+ * check returns null if it passes.
  *
- * @param kind of group, as messages name it
- * @param unit that the coordinator assigns, as messages name it: partitions or tasks
- * @param maxSize members that a group may have
+ * @param kind the group's kind in error messages
+ * @param unit the word for the assigned items in error messages: partitions or tasks
+ * @param maxSize the maximum number of members
  */
 public record MemberChecks(String kind, String unit, int maxSize) {
 
-    /** Checks the fields of a request alone. */
+    /** Validates the fields of a request, without looking at the group. */
     public static @Nullable Refusal malformed(
             String groupId, String memberId, int memberEpoch, @Nullable String instanceId, @Nullable String rackId) {
         if (groupId.isBlank()) {
@@ -46,7 +46,10 @@ public record MemberChecks(String kind, String unit, int maxSize) {
         return new Refusal(Errors.INVALID_REQUEST, message);
     }
 
-    /** Whether a group of this type replaces the one that has its id: an empty classic group, whose offsets stay. */
+    /**
+     * Returns true if a joining member may replace this group. Only an empty classic group is replaced; its offsets are
+     * kept.
+     */
     public static boolean isReplaceable(Group existing) {
         return existing.type() == GroupType.CLASSIC && existing.isEmpty();
     }
@@ -67,9 +70,9 @@ public record MemberChecks(String kind, String unit, int maxSize) {
     }
 
     /**
-     * Checks that a member may join or send heartbeats under its ids and in its epoch.
+     * Validates the member id, instance id and epoch of a heartbeat.
      *
-     * @param owned what the member says that it owns; null if it does not say
+     * @param owned the partitions or tasks that the member reports; null if it reports none
      */
     public <M extends ModernGroup.Member> @Nullable Refusal heartbeat(
             ModernGroup<M, ?> group,
@@ -122,7 +125,9 @@ public record MemberChecks(String kind, String unit, int maxSize) {
                         + owner.memberId() + ".");
     }
 
-    /** The epoch must be the member's. The one before is accepted if only the response was lost. */
+    /**
+     * Requires the member's current epoch. Also accepts the previous epoch if the member has only missed a response.
+     */
     private @Nullable Refusal epoch(ModernGroup.Member member, int epoch, @Nullable Set<?> owned) {
         boolean lostResponse = epoch < member.memberEpoch()
                 && epoch == member.previousEpoch()

@@ -15,18 +15,19 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The common part of consumer, streams and share groups: members, epochs and target assignments as the log has them. The coordinator assigns,
- * and each member follows in its own time.
+ * The common part of consumer, streams and share groups: members, epochs and target assignments as stored in the log.
+ * The coordinator assigns, and each member converges on its target independently.
  *
- * <p>Three epochs follow one another. A change of members, subscriptions or topics raises the group epoch. The target epoch is the group
- * epoch that the target assignment was made for. Each member's own epoch follows the target epoch as the member takes over its assignment.
+ * <p>Three epochs follow one another. A change of members, subscriptions or topics raises the group epoch. The target
+ * epoch is the group epoch that the target assignment was made for. Each member's own epoch follows the target epoch as
+ * the member takes over its assignment.
  *
  * @param <M> members
  * @param <T> the target assignment of a member
  */
 public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Group {
 
-    /** The first version of OffsetCommit with clients that know the error codes of member epochs. */
+    /** The first OffsetCommit version whose clients know the error codes for member epochs. */
     private static final int FIRST_COMMIT_WITH_EPOCHS = 9;
 
     /** A member. Immutable. */
@@ -37,7 +38,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         /** The epoch of the member's next heartbeat. */
         int memberEpoch();
 
-        /** The epoch before, in case the member missed a response. */
+        /** The previous epoch, which the member still uses if it missed a response. */
         int previousEpoch();
 
         /** The partitions or tasks that the member may own. */
@@ -48,7 +49,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
             return false;
         }
 
-        /** Of a static member, else null. */
+        /** Returns the instance id of a static member, or null. */
         default @Nullable String instanceId() {
             return null;
         }
@@ -58,7 +59,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
             return false;
         }
 
-        /** Whether the member has its part of the target assignment. */
+        /** Returns true if the member has reached its target assignment. */
         default boolean isSettledIn(int targetEpoch) {
             return true;
         }
@@ -73,10 +74,12 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     private final JournaledMap<String, M> members;
     private final JournaledMap<String, String> memberByInstance;
     private final JournaledMap<String, T> targets;
-    /** Not undone with a refused write: it only delays or hastens the next assignment. */
+    /** Not rolled back after a failed write, because it only affects the timing of the next assignment. */
     private long targetMs;
 
-    /** @param noTarget of members without a target assignment; immutable, as all targets */
+    /**
+     * @param noTarget the empty target, for members that have none; immutable like all targets
+     */
     protected ModernGroup(String groupId, GroupKind kind, UndoJournal journal, T noTarget) {
         this.groupId = groupId;
         this.kind = kind;
@@ -89,7 +92,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         this.targets = new JournaledMap<>(journal);
     }
 
-    // Changed by records alone.
+    // Mutators, called only when a record is applied.
 
     /** @param hash changes with the topics that the group reads */
     public void setEpoch(int next, long hash) {
@@ -97,7 +100,9 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         metadataHash.set(hash);
     }
 
-    /** @param madeMs when the target assignment was made */
+    /**
+     * @param madeMs the time at which the target assignment was computed
+     */
     public void setTargetEpoch(int next, long madeMs) {
         targetEpoch.set(next);
         targetMs = madeMs;
@@ -119,7 +124,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         }
     }
 
-    /** Removes a member, and returns it as it was; null if there is none. */
+    /** Removes and returns a member; returns null if it does not exist. */
     protected @Nullable M remove(String memberId) {
         M removed = members.remove(memberId);
         String instanceId = removed == null ? null : removed.instanceId();
@@ -129,7 +134,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         return removed;
     }
 
-    // Read by decisions.
+    // Accessors.
 
     public int epoch() {
         return epoch.get();
@@ -186,7 +191,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         return target == null ? noTarget : target;
     }
 
-    // As offsets and administration see it.
+    // Methods for offset and admin requests.
 
     @Override
     public String groupId() {
@@ -226,7 +231,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         if (member == null) {
             return Errors.UNKNOWN_MEMBER_ID;
         }
-        // Producers do not know STALE_MEMBER_EPOCH, and fail for good on it.
+        // Producers do not know STALE_MEMBER_EPOCH, and treat it as fatal.
         boolean asGeneration = member.usesClassic() || commit.transactional();
         if (!asGeneration && commit.apiVersion() < FIRST_COMMIT_WITH_EPOCHS) {
             return Errors.UNSUPPORTED_VERSION;
@@ -239,8 +244,8 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
     }
 
     /**
-     * A member may commit with an older epoch, because its epoch changes while it works. Then each partition must have been its own since that
-     * epoch (KIP-1251).
+     * A member may commit with an older epoch, because its epoch changes while it works. Then each partition must have
+     * been assigned to it since that epoch (KIP-1251).
      */
     private boolean mayCommit(M member, OffsetRequest.Commit commit) {
         return commit.generation() >= member.memberEpoch()
@@ -248,7 +253,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
                 : commit.offsets().stream().allMatch(offset -> ownsSince(member, offset, commit.generation()));
     }
 
-    /** Whether a partition has been the member's own since this member epoch. */
+    /** Returns true if the member has owned the partition since the given member epoch. */
     protected abstract boolean ownsSince(M member, OffsetRequest.Offset offset, int memberEpoch);
 
     @Override
@@ -283,7 +288,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         return type().toString().toLowerCase(Locale.ROOT);
     }
 
-    /** The replicated content, for comparing two groups. */
+    /** Prints the replicated state, so that tests can compare two groups. */
     @Override
     public String toString() {
         return groupId + " epoch=" + epoch + " hash=" + metadataHash + " targetEpoch=" + targetEpoch + " members="

@@ -10,25 +10,28 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Commits, reads, deletes and expires offsets, with Kafka's rules for each kind of group.
+ * Commits, fetches, deletes and expires offsets, with Kafka's rules for each kind of group.
  *
- * <p><b>Expiry</b> (KIP-211). An offset ages from when its group lost its last member, or, in a group that only stores offsets, from its
- * commit; in a group with members only offsets of topics without subscribers age. An offset committed with a retention time of its
- * own (OffsetCommit 2 to 4) goes when that is over. Offsets that a transaction has staged in never go. When a group without members has
- * lost its last offset, it goes too.
+ * <p><b>Expiry</b> (KIP-211). The retention period starts when the group loses its last member, or at the commit if the
+ * group only stores offsets. While a group has members, only the offsets of unsubscribed topics expire. An offset with
+ * its own retention time (OffsetCommit 2 to 4) expires after that time. An offset with a pending transactional commit
+ * never expires. An empty group is deleted with its last offset.
  *
- * @param newOffsetGroup makes the group that holds offsets of a consumer without a group protocol
+ * @param newOffsetGroup creates the group for a consumer that commits offsets without joining
  */
 record OffsetDecisions(
         GroupRules rules, GroupTable groups, OffsetTable offsets, Function<String, Group> newOffsetGroup) {
 
-    /** A clean-up continues after about this many tombstones are durable, so that they never fill the heap. */
+    /**
+     * A clean-up writes about this many tombstones and then waits until they are durable, so that they never fill the
+     * heap.
+     */
     private static final int TOMBSTONES_PER_STEP = 2_000;
 
     /** Metadata up to this length may replace shorter metadata when memory is short. */
     private static final int SHORT_METADATA = 64;
 
-    /** The rest of a long clean-up. */
+    /** The follow-up that resumes an unfinished clean-up. */
     sealed interface Remainder extends GroupFollowUp {}
 
     private record ExpiryFrom(String groupId) implements Remainder {}
@@ -175,12 +178,12 @@ record OffsetDecisions(
         turn.reply(ticket, new OffsetRequest.Deleted(Errors.NONE, errors));
     }
 
-    /** Writes tombstones for all offsets of a group, staged ones left alone. */
+    /** Writes tombstones for all committed offsets of a group. Offsets that are only staged get none. */
     void deleteAll(String groupId, Turn<GroupAnswer, GroupFollowUp> turn) {
         offsets.partitions(groupId).forEach(partition -> remove(groupId, partition, turn));
     }
 
-    /** Removes expired offsets, and groups that have nothing left, from this group id on. */
+    /** Removes expired offsets and then empty groups without offsets, starting at the given group id. */
     void expire(String fromGroupId, Turn<GroupAnswer, GroupFollowUp> turn) {
         int tombstones = 0;
         for (Group group : groups.sorted()) {

@@ -7,13 +7,13 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
-/** A committed offset as a record, and back. */
+/** Converts committed offsets to and from log records. */
 final class OffsetRecords {
 
-    /** With an expiry time: the only version that has one (Kafka writes the same). */
+    /** The only value version with an expiry time. Kafka uses it in the same case. */
     private static final int VERSION_WITH_EXPIRY = 1;
 
-    /** With leader epoch and topic id. */
+    /** The value version with leader epoch and topic id. */
     private static final int VERSION = 4;
 
     private OffsetRecords() {}
@@ -35,7 +35,7 @@ final class OffsetRecords {
     }
 
     /**
-     * The value as it will be read back: what the version cannot hold is left out, so that live state equals replayed state.
+     * Drops the fields that the record's version cannot store, so that the live state equals the replayed state.
      *
      * @param topicId equals that of the value, and is shared between offsets
      */

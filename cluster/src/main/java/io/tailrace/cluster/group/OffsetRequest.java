@@ -18,9 +18,10 @@ public sealed interface OffsetRequest extends GroupRequest {
      * Commits offsets. Answered with {@link Committed}.
      *
      * @param memberId empty for a consumer that only stores offsets
-     * @param generation of a classic member, or the member epoch of a KIP-848 one; negative for a consumer that only stores offsets
+     * @param generation of a classic member, or the member epoch of a KIP-848 one; negative for a consumer that only
+     *     stores offsets
      * @param apiVersion of OffsetCommit: decides some error codes
-     * @param retentionMs how long to keep them whatever the group does, or -1 for the broker's rule
+     * @param retentionMs a fixed retention time, or -1 for the broker's default
      * @param producerId the producer of its transaction, or {@link Batch#NO_PRODUCER_ID}
      */
     record Commit(
@@ -35,7 +36,7 @@ public sealed interface OffsetRequest extends GroupRequest {
             List<Offset> offsets)
             implements OffsetRequest {
 
-        /** Whether it counts only once the marker of its producer's transaction says commit. */
+        /** Returns true if the offsets take effect only when the producer's transaction commits. */
         public boolean transactional() {
             return producerId != Batch.NO_PRODUCER_ID;
         }
@@ -75,7 +76,9 @@ public sealed interface OffsetRequest extends GroupRequest {
             @Nullable List<TopicPartition> partitions)
             implements OffsetRequest {}
 
-    /** @param error about the whole group; then {@code offsets} is empty */
+    /**
+     * @param error the group-level error; if it is set, {@code offsets} is empty
+     */
     record Fetched(Errors error, List<FetchedOffset> offsets) implements GroupAnswer {}
 
     record FetchedOffset(TopicPartition partition, CommittedOffset offset, Errors error) {}
@@ -83,7 +86,10 @@ public sealed interface OffsetRequest extends GroupRequest {
     /** Deletes offsets. Answered with {@link Deleted}. */
     record Delete(String groupId, List<TopicPartition> partitions) implements OffsetRequest {}
 
-    /** @param error about the whole group; then {@code errors} is empty; else one per partition, in order */
+    /**
+     * @param error the group-level error; if it is set, {@code errors} is empty, which otherwise has one entry per
+     *     partition
+     */
     record Deleted(Errors error, List<Errors> errors) implements GroupAnswer {}
 
     /** A transaction of this producer ended. Answered with {@link Ended}. */
@@ -112,7 +118,7 @@ public sealed interface OffsetRequest extends GroupRequest {
             return "";
         }
 
-        /** Whether an offset was committed in one of them; the name decides only where no id was kept. */
+        /** Returns true if the offset belongs to a deleted topic. Compares names only if the offset has no topic id. */
         boolean covers(TopicPartition partition, Uuid topicId) {
             return topicId.equals(Uuid.ZERO_UUID) ? names.containsValue(partition.topic()) : names.containsKey(topicId);
         }

@@ -30,7 +30,10 @@ public final class OffsetTable {
     private static final Comparator<TopicPartition> ORDER =
             Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
 
-    /** The heap of an offset without metadata: a map entry, its partition and its value. Topic names and ids are shared. */
+    /**
+     * The estimated heap size of an offset without metadata: a map entry, its partition and its value. Topic names and
+     * ids are shared.
+     */
     private static final int OFFSET_BYTES = 128;
 
     /** A staged offset is in two maps. */
@@ -42,7 +45,7 @@ public final class OffsetTable {
     private final JournaledMap<String, JournaledMap<TopicPartition, CommittedOffset>> committed;
     private final JournaledMap<Long, JournaledMap<Staged, CommittedOffset>> staged;
 
-    /** By group and partition, the producers with staged offsets there; never an empty set or map. */
+    /** The producers that have staged offsets, by group and partition. Holds no empty set or map. */
     private final JournaledMap<String, JournaledMap<TopicPartition, Set<Long>>> stagers;
 
     OffsetTable(UndoJournal journal) {
@@ -52,7 +55,7 @@ public final class OffsetTable {
         this.stagers = new JournaledMap<>(journal);
     }
 
-    /** Takes in one offset; {@code offset} null removes it. */
+    /** Applies one offset record; a null {@code offset} is a tombstone. */
     void apply(String groupId, TopicPartition partition, @Nullable CommittedOffset offset, long producerId) {
         if (offset == null) {
             remove(groupId, partition);
@@ -81,7 +84,7 @@ public final class OffsetTable {
         }
     }
 
-    /** The offset is staged no more, and gone from {@link #staged} already. */
+    /** Updates {@link #stagers} after the offset was removed from {@link #staged}. */
     private void unstaged(Staged key) {
         JournaledMap<TopicPartition, Set<Long>> ofGroup = stagers.get(key.groupId());
         if (ofGroup == null) {
@@ -120,7 +123,7 @@ public final class OffsetTable {
         return metadata.isEmpty() ? 0 : STRING_BYTES + 2L * metadata.length();
     }
 
-    /** A deletion by an administrator reaches staged offsets too, as in Kafka. */
+    /** Also removes staged offsets, as Kafka does. */
     private void remove(String groupId, TopicPartition partition) {
         JournaledMap<TopicPartition, CommittedOffset> offsets = committed.get(groupId);
         if (offsets != null) {
@@ -142,7 +145,7 @@ public final class OffsetTable {
         }
     }
 
-    /** The groups that the transaction touched, taken over or dropped. */
+    /** Commits or drops the producer's staged offsets. Returns the groups whose offsets were committed. */
     List<String> applyMarker(long producerId, boolean commit) {
         JournaledMap<Staged, CommittedOffset> mine = staged.remove(producerId);
         if (mine == null) {
@@ -150,7 +153,7 @@ public final class OffsetTable {
         }
         List<String> groups = new ArrayList<>();
         for (Staged key : List.copyOf(mine.keys())) {
-            CommittedOffset offset = mine.remove(key); // so that it no longer counts as heap
+            CommittedOffset offset = mine.remove(key); // releases its share of the heap estimate
             unstaged(key);
             if (commit && offset != null) {
                 put(key.groupId(), key.partition(), offset);
@@ -160,13 +163,13 @@ public final class OffsetTable {
         return groups;
     }
 
-    /** What the group has committed in this partition; null if nothing. */
+    /** Returns the committed offset, or null. */
     public @Nullable CommittedOffset get(String groupId, TopicPartition partition) {
         JournaledMap<TopicPartition, CommittedOffset> offsets = committed.get(groupId);
         return offsets == null ? null : offsets.get(partition);
     }
 
-    /** Where the group has committed, sorted by topic and partition. */
+    /** Returns the partitions with committed offsets, sorted by topic and partition. */
     public List<TopicPartition> partitions(String groupId) {
         JournaledMap<TopicPartition, CommittedOffset> offsets = committed.get(groupId);
         return offsets == null
@@ -174,7 +177,9 @@ public final class OffsetTable {
                 : offsets.keys().stream().sorted(ORDER).toList();
     }
 
-    /** By group, the partitions where an offset that is wanted is committed or staged; all in order. */
+    /**
+     * Returns the partitions with a matching committed or staged offset, by group. Groups and partitions are sorted.
+     */
     Map<String, Set<TopicPartition>> find(BiPredicate<TopicPartition, Uuid> wanted) {
         Map<String, Set<TopicPartition>> found = new TreeMap<>();
         for (String groupId : committed.keys()) {
@@ -214,7 +219,7 @@ public final class OffsetTable {
         return List.copyOf(committed.keys());
     }
 
-    /** The replicated content in an order that does not depend on how it came about, for comparing two tables. */
+    /** Prints the replicated state in sorted order, so that tests can compare two tables. */
     @Override
     public String toString() {
         Map<String, String> all = new TreeMap<>();

@@ -22,11 +22,10 @@ import java.util.List;
 public interface Machine<E, F> {
 
     /**
-     * Takes in one event.
+     * Handles one event.
      *
-     * @param event what happened
-     * @param nowMs the host's clock, milliseconds since the epoch; never goes back from one call to the next
-     * @return what the host must now do, in this order; empty if nothing
+     * @param nowMs the host's clock in epoch milliseconds; never decreases between calls
+     * @return the effects that the host must perform, in order
      */
     List<F> step(E event, long nowMs);
 }

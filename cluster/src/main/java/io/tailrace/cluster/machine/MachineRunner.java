@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Steps a machine and has its effects carried out by the ordering law: an event that an effect brings about at once waits until all effects of the
- * step are done.
+ * Runs a machine and performs its effects in order. An event that an effect raises synchronously is queued until all
+ * effects of the step are done.
  *
  * <p>Used by the thread that owns the machine.
  *
@@ -26,7 +26,7 @@ public final class MachineRunner<E, F> {
         this.host = host;
     }
 
-    /** Takes in an event, and what follows from it. From within an effect: remembers it until the step is done. */
+    /** Handles an event and all events that its effects raise. If called from an effect, it only queues the event. */
     public void feed(E event, long nowMs) {
         events.add(event);
         if (stepping) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.share;
 
-/** What a consumer says of a record that it holds. */
+/** The ways in which a consumer can acknowledge a record that it holds. */
 public enum AcknowledgeType {
     /** There is no record at this offset. */
     GAP,

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What a consumer says of records in a row; both offsets are inclusive. */
+/** The acknowledgement of a range of records; both offsets are inclusive. */
 public record Acknowledgement(long first, long last, AcknowledgeType type) {
 
     /**
-     * As requests have it: one type for all of the records, or one for each.
+     * Parses a request's range, which has one type for all records or one for each.
      *
-     * @return equal neighbours together; empty if the numbers make no sense
+     * @return ranges of equal type; empty if the offsets or types are invalid
      */
     public static Optional<List<Acknowledgement>> of(long first, long last, List<Byte> types) {
         boolean one = types.size() == 1;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.share;
 
-/** Records that were handed out, both offsets inclusive, and for the how manieth time. */
+/** A range of acquired records with their delivery count; both offsets are inclusive. */
 public record AcquiredRecords(long first, long last, int deliveries) {}

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.share;
 
-/** How far a record is with a share group. */
+/** The delivery state of a record in a share group. */
 public enum DeliveryState {
-    /** Waits for a consumer, whether it has been with one or not. */
+    /** Waits for its first or next delivery. */
     AVAILABLE(0),
     /** Locked for one consumer. */
     ACQUIRED(1),
     /** Accepted. */
     ACKNOWLEDGED(2),
-    /** Rejected or given up after too many deliveries, and on its way to the dead letters. */
+    /** Rejected or over the delivery limit, and not yet written to the dead-letter topic. */
     ARCHIVING(3),
-    /** Rejected, given up after too many deliveries, or not there at all. */
+    /** Rejected, over the delivery limit, or an offset without a record. */
     ARCHIVED(4);
 
     private final byte code;
@@ -20,7 +20,7 @@ public enum DeliveryState {
         this.code = (byte) code;
     }
 
-    /** Kafka's number. */
+    /** Returns Kafka's code for this state. */
     public byte code() {
         return code;
     }
@@ -30,7 +30,7 @@ public enum DeliveryState {
         return this == ACKNOWLEDGED || this == ARCHIVED;
     }
 
-    /** By Kafka's number. Locks do not survive a change of leader. */
+    /** Parses Kafka's code. ACQUIRED becomes AVAILABLE, because locks do not survive a change of leader. */
     static DeliveryState of(byte code) {
         return switch (code) {
             case 0, 1 -> AVAILABLE;

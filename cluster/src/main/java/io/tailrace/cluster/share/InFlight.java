@@ -2,17 +2,17 @@
 package io.tailrace.cluster.share;
 
 /**
- * Records in a row that are alike; both offsets are inclusive.
+ * A range of records with the same delivery state; both offsets are inclusive.
  *
- * @param deliveries how often they were handed out
- * @param holder the member that has them; empty unless they are acquired
- * @param untilMs for acquired records, when the lock expires. For available ones, the earliest time of delivery, or 0
- * @param sinceMs of those that are acquired: when the holder got them
+ * @param deliveries the delivery count
+ * @param holder the member that has acquired them, or empty
+ * @param untilMs for acquired records, when the lock expires; for available ones, the earliest time of delivery, or 0
+ * @param sinceMs for acquired records, when they were acquired
  */
 record InFlight(long first, long last, DeliveryState state, int deliveries, String holder, long untilMs, long sinceMs) {
 
     /** The records are not delivered until {@link KeyOrder} releases them. */
-    static final long NOT_THEIR_TURN = Long.MAX_VALUE;
+    static final long BLOCKED_BY_KEY = Long.MAX_VALUE;
 
     static InFlight unheld(long first, long last, DeliveryState state, int deliveries) {
         return new InFlight(first, last, state, deliveries, "", 0, 0);
@@ -40,7 +40,7 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return new InFlight(first, last, DeliveryState.ACQUIRED, deliveries + 1, member, untilMs, nowMs);
     }
 
-    /** The same with another time. */
+    /** Returns a copy with another lock expiry or delivery time. */
     InFlight until(long untilMs) {
         return new InFlight(first, last, state, deliveries, holder, untilMs, sinceMs);
     }
@@ -59,7 +59,7 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
                         && holder.equals(next.holder);
     }
 
-    /** This one and the next, which is {@linkplain #isLike like} it. */
+    /** Merges this range with the next, which must be {@linkplain #isLike like} it. */
     InFlight with(InFlight next) {
         DeliveryState later = state.compareTo(next.state) < 0 ? next.state : state;
         return new InFlight(first, next.last, later, Math.max(deliveries, next.deliveries), holder, untilMs, sinceMs);

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Ranges of offsets without gaps or overlaps, as few as can be: neighbours that are alike are joined. So a million records that are done with
- * behind one that is not cost no more than one.
+ * Contiguous ranges of offsets, in which equal neighbours are merged. So a million finished records behind an
+ * unfinished one take a single entry.
  */
 final class InFlightRanges {
 
@@ -32,12 +32,12 @@ final class InFlightRanges {
         return archiving;
     }
 
-    /** A view, by offset. */
+    /** Returns a view, ordered by offset. */
     Collection<InFlight> all() {
         return Collections.unmodifiableCollection(byFirst.values());
     }
 
-    /** Puts a range where there is none, or in place of one with the same offsets; to be followed by {@link #join}. */
+    /** Adds a range, or replaces one with the same offsets. Call {@link #join} afterwards. */
     void put(InFlight range) {
         count(range, 1);
         InFlight before = byFirst.put(range.first(), range);
@@ -54,7 +54,7 @@ final class InFlightRanges {
         }
     }
 
-    /** The ranges between two offsets, cut at these. */
+    /** Returns the ranges between two offsets, after splitting ranges that cross these bounds. */
     List<InFlight> within(long first, long last) {
         if (last < first) {
             return List.of();
@@ -64,7 +64,7 @@ final class InFlightRanges {
         return new ArrayList<>(byFirst.subMap(first, last + 1).values());
     }
 
-    /** The ranges that have a record between two offsets, as they are. */
+    /** Returns the ranges that overlap the given offsets, without splitting them. */
     Collection<InFlight> touching(long first, long last) {
         Long from = byFirst.floorKey(first);
         return byFirst.subMap(from == null ? first : from, last + 1).values();
@@ -79,7 +79,7 @@ final class InFlightRanges {
         }
     }
 
-    /** Joins what is alike between two offsets, and their neighbours. */
+    /** Merges equal neighbouring ranges between two offsets, including the ranges just outside. */
     void join(long first, long last) {
         Map.Entry<Long, InFlight> at = byFirst.lowerEntry(first);
         if (at == null) {
@@ -97,7 +97,7 @@ final class InFlightRanges {
         }
     }
 
-    /** Forgets what lies before an offset. */
+    /** Removes all state before an offset. */
     void dropBefore(long offset) {
         cutBefore(offset);
         Map<Long, InFlight> gone = byFirst.headMap(offset);

@@ -15,8 +15,11 @@ import java.util.TreeMap;
  */
 final class KeyOrder {
 
-    /** Records of which it is known at most: some megabytes. What lies behind is not looked at before others are done with. */
-    static final int MOST = 20_000;
+    /**
+     * The maximum number of tracked records, which take a few megabytes. Later records are not read until earlier ones
+     * finish.
+     */
+    static final int MAX_RECORDS = 20_000;
 
     private final NavigableMap<Long, Long> keys = new TreeMap<>();
     private final Map<Long, ArrayDeque<Long>> lines = new HashMap<>();
@@ -38,10 +41,10 @@ final class KeyOrder {
     }
 
     boolean isFull() {
-        return keys.size() >= MOST;
+        return keys.size() >= MAX_RECORDS;
     }
 
-    /** One more record, behind all others. Returns whether it is its turn. */
+    /** Adds a record after all others. Returns true if no earlier record of its key is pending. */
     boolean add(long offset, long key) {
         keys.put(offset, key);
         ArrayDeque<Long> line = lines.computeIfAbsent(key, first -> new ArrayDeque<>(1));
@@ -49,12 +52,12 @@ final class KeyOrder {
         return line.size() == 1;
     }
 
-    /** These records are not delivered again; both offsets are inclusive. */
+    /** Marks records as finished; both offsets are inclusive. */
     void done(long first, long last) {
         done.addAll(keys.subMap(first, last + 1).keySet());
     }
 
-    /** What is done so far is about to be written. */
+    /** Called when a write starts that covers the records finished so far. */
     void writing() {
         beingWritten.addAll(done);
         done = new ArrayList<>();
@@ -82,7 +85,7 @@ final class KeyOrder {
             }
         }
         beingWritten = new ArrayList<>();
-        // One that is done with itself follows with the next writing.
+        // If a released record is already finished, its successor is released by the next write.
         return next;
     }
 }

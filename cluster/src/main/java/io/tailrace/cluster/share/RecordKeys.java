@@ -12,7 +12,9 @@ public final class RecordKeys {
     private long[] hashes = new long[0];
     private int count;
 
-    /** @param offset greater than those before */
+    /**
+     * @param offset must be greater than all offsets added before
+     */
     public void add(long offset, long hash) {
         if (count == offsets.length) {
             int more = Math.max(16, 2 * count);

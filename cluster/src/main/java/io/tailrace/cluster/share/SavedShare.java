@@ -4,11 +4,11 @@ package io.tailrace.cluster.share;
 import java.util.List;
 
 /**
- * What is kept of a {@link SharePartition}.
+ * The persistent state of a {@link SharePartition}.
  *
  * @param startOffset all earlier records are finished; -1 if the start is not decided yet
- * @param doneCount how many records at or above it are done with
- * @param batches what is to be said of records at or above it; all others are available and were never handed out
+ * @param doneCount the number of finished records at or above the start offset
+ * @param batches the states of records at or above the start offset; records without an entry were never delivered
  */
 public record SavedShare(long startOffset, int doneCount, List<StateBatch> batches) {
 
@@ -19,7 +19,7 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
         batches = List.copyOf(batches);
     }
 
-    /** Whether its offsets can be those of a log. */
+    /** Returns true if all offsets are in the valid range. */
     boolean isSound() {
         return startOffset >= UNDECIDED
                 && batches.stream()
@@ -31,7 +31,7 @@ public record SavedShare(long startOffset, int doneCount, List<StateBatch> batch
         return new SavedShare(offset, 0, List.of());
     }
 
-    /** Records in a row, both offsets inclusive. */
+    /** A range of records with one state; both offsets are inclusive. */
     public record StateBatch(long first, long last, DeliveryState state, int deliveries) {
 
         /** @param code Kafka's number of the state */

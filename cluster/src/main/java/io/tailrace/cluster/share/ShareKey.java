@@ -6,13 +6,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 
-/** One partition as one group reads it. */
+/** Identifies a share-partition: one partition as read by one group. */
 public record ShareKey(String groupId, Uuid topicId, int partition) {
 
-    /** A group may have colons in its name. */
+    /** A group id may contain colons. */
     private static final Pattern TEXT = Pattern.compile("(.+):([\\w-]{22}):(\\d{1,9})", Pattern.DOTALL);
 
-    /** Reads {@code GROUP:TOPIC ID:PARTITION}, as nodes name it to each other; empty if it is something else. */
+    /** Parses {@code GROUP:TOPIC ID:PARTITION}, the key format of FindCoordinator. Returns empty for any other text. */
     public static Optional<ShareKey> parse(String text) {
         Matcher parts = TEXT.matcher(text);
         return parts.matches()

@@ -2,14 +2,15 @@
 package io.tailrace.cluster.share;
 
 /**
- * What holds for the records of one group; names of group configs in brackets.
+ * The delivery settings of one group, with the names of the group configs in brackets.
  *
- * @param lockMs how long a consumer may have a record without saying anything [share.record.lock.duration.ms]
- * @param deliveries how often a record is handed out before it is given up [share.delivery.count.limit]
- * @param locks how many records of a partition may be acquired at the same time [share.partition.max.record.locks]
- * @param pauseMs how long a record that came back once waits; twice as long after each further time [share.retry.backoff.ms]
- * @param longestPauseMs [share.retry.backoff.max.ms]
- * @param deadLetters whether records that are given up go to a topic [errors.deadletterqueue.topic.name]
+ * @param lockMs the duration of a record's lock [share.record.lock.duration.ms]
+ * @param deliveries the maximum number of deliveries of a record [share.delivery.count.limit]
+ * @param locks the maximum number of acquired records in a partition [share.partition.max.record.locks]
+ * @param pauseMs the backoff after a record's first failed delivery; it doubles with each further one
+ *     [share.retry.backoff.ms]
+ * @param longestPauseMs the maximum backoff [share.retry.backoff.max.ms]
+ * @param deadLetters true if abandoned records go to a topic [errors.deadletterqueue.topic.name]
  */
 public record ShareLimits(int lockMs, int deliveries, int locks, int pauseMs, int longestPauseMs, boolean deadLetters) {
 

@@ -35,17 +35,17 @@ import org.jspecify.annotations.Nullable;
 public final class SharePartition {
 
     /** The saved state of about 50,000 ranges fits into one record. Members may split ranges that they hold when the limit is reached. */
-    static final int MOST_RANGES = 20_000;
+    static final int MAX_RANGES = 20_000;
 
     private final InFlightRanges ranges = new InFlightRanges();
     private long startOffset;
     private long endOffset;
     private boolean changed;
 
-    /** Null in a group without order. */
+    /** Null unless the group uses key ordering. */
     private final @Nullable KeyOrder keys;
 
-    /** Of a group without order. */
+    /** Creates a share-partition without key ordering. */
     public SharePartition(SavedShare saved) {
         this(saved, false);
     }
@@ -57,8 +57,7 @@ public final class SharePartition {
     public SharePartition(SavedShare saved, boolean byKey) {
         startOffset = saved.startOffset();
         endOffset = startOffset;
-        // Where Kafka has written overlapping ranges, the one with more deliveries is newer, then the one that is
-        // further.
+        // If Kafka has written overlapping ranges, the higher delivery count wins, and then the later state.
         saved.batches().stream()
                 .sorted(Comparator.comparingInt(StateBatch::deliveries).thenComparing(StateBatch::state))
                 .forEach(batch -> restore(batch));
@@ -78,12 +77,12 @@ public final class SharePartition {
         }
     }
 
-    /** All records before it are done with. */
+    /** Returns the offset before which all records are finished. */
     public long startOffset() {
         return startOffset;
     }
 
-    /** The first offset that was never looked at. */
+    /** Returns the first offset that has not been read from the log yet. */
     public long endOffset() {
         return endOffset;
     }
@@ -98,7 +97,9 @@ public final class SharePartition {
         return keys != null;
     }
 
-    /** Where to read on: the first offset that might be handed out. {@link Long#MAX_VALUE} if others have to be done with before. */
+    /**
+     * Returns the first offset that might be delivered, or {@link Long#MAX_VALUE} if other records must finish first.
+     */
     public long nextOffset() {
         long unknown = keys == null ? endOffset : keys.knownTo();
         for (InFlight range : ranges.all()) {
@@ -112,17 +113,17 @@ public final class SharePartition {
         return isFull() ? Long.MAX_VALUE : unknown;
     }
 
-    /** Whether records that were never handed out have to wait until others are done with. */
+    /** Returns true if no new records can be tracked until others finish. */
     private boolean isFull() {
-        return ranges.count() >= MOST_RANGES || (keys != null && keys.isFull());
+        return ranges.count() >= MAX_RANGES || (keys != null && keys.isFull());
     }
 
-    /** Records before this offset are known by their keys; those from there on are to be found with theirs. */
+    /** Returns the first offset whose key is not known yet. Reads from this offset on must supply the keys. */
     public long keysKnownTo() {
         return keys == null ? Long.MAX_VALUE : keys.knownTo();
     }
 
-    /** Up to which offset to read to have so many records to hand out, if there are no gaps. */
+    /** Returns the last offset to read in order to deliver this many records, assuming no gaps in the log. */
     public long offsetOfNext(int records) {
         long missing = records;
         for (InFlight range : ranges.all()) {
@@ -136,18 +137,21 @@ public final class SharePartition {
         return endOffset + missing - 1;
     }
 
-    /** How many records a member may have now at most. Dead letters that wait count as locks do, so that they cannot become ever more. */
+    /**
+     * Returns the maximum number of records that a member may acquire now. Pending dead letters count as locks, so that
+     * they cannot grow without bound.
+     */
     public int room(int maxRecords, ShareLimits limits) {
         return (int) Math.max(0, Math.min(maxRecords, limits.locks() - ranges.locked() - ranges.archiving()));
     }
 
     /**
-     * Hands records out.
+     * Acquires records for a member.
      *
-     * @param fromOffset where the log was read from
-     * @param found what was found there, in order; offsets between batches have no record, nor have those before the first one
-     * @param maxRecords a batch is not divided for it, unless {@code exact}
-     * @return what the member has now and did not have before, in order
+     * @param fromOffset the offset at which the read started
+     * @param found the batches read, in order; offsets before and between them have no records
+     * @param maxRecords may be exceeded to complete a batch, unless {@code exact} is set
+     * @return the newly acquired records, in order
      */
     public List<AcquiredRecords> acquire(
             String member,
@@ -157,7 +161,7 @@ public final class SharePartition {
             boolean exact,
             ShareLimits limits,
             long nowMs) {
-        Taking taking = new Taking(
+        Acquisition acquisition = new Acquisition(
                 ranges,
                 range -> archive(range, givenUp(limits)),
                 member,
@@ -168,7 +172,7 @@ public final class SharePartition {
         long at = Math.max(fromOffset, startOffset);
         for (FoundBatch batch : found) {
             boolean isNew = keys == null ? batch.first() >= endOffset : batch.last() >= keys.knownTo();
-            if (taking.isDone() || (isNew && isFull())) {
+            if (acquisition.isDone() || (isNew && isFull())) {
                 break;
             }
             if (batch.last() >= at) {
@@ -177,7 +181,7 @@ public final class SharePartition {
                 if (batch.readable()) {
                     extendTo(batch.last());
                     learnKeys(batch);
-                    taking.from(ranges.within(first, batch.last()));
+                    acquisition.from(ranges.within(first, batch.last()));
                     ranges.join(first, batch.last());
                 } else {
                     nothingBetween(first, batch.last());
@@ -186,10 +190,10 @@ public final class SharePartition {
             }
         }
         advance();
-        return taking.taken();
+        return acquisition.taken();
     }
 
-    /** From now on, records wait for earlier records of their key. */
+    /** Registers the keys of a batch, and blocks each record that has an unfinished predecessor with the same key. */
     private void learnKeys(FoundBatch batch) {
         KeyOrder order = keys;
         if (order == null || batch.last() < order.knownTo()) {
@@ -202,14 +206,17 @@ public final class SharePartition {
                 InFlight record = ranges.touching(offset, offset).iterator().next();
                 if (record.state() == DeliveryState.AVAILABLE
                         && !order.add(offset, batch.keys().hash(i))) {
-                    ranges.within(offset, offset).forEach(it -> ranges.put(it.until(InFlight.NOT_THEIR_TURN)));
+                    ranges.within(offset, offset).forEach(it -> ranges.put(it.until(InFlight.BLOCKED_BY_KEY)));
                 }
             }
         }
         order.knowTo(batch.last() + 1);
     }
 
-    /** There are no records between these offsets, both inclusive. A member that holds one of them will report the same. */
+    /**
+     * Archives a range that has no records; both offsets are inclusive. Acquired offsets are left to their holder,
+     * which reports the gap itself.
+     */
     public void nothingBetween(long first, long last) {
         long from = Math.max(first, startOffset);
         if (from > last) {
@@ -234,7 +241,7 @@ public final class SharePartition {
         changed = true;
     }
 
-    /** These records are not delivered again. */
+    /** Notifies the key order that these records are finished. */
     private void doneWith(InFlight range) {
         if (keys != null) {
             keys.done(range.first(), range.last());
@@ -246,17 +253,17 @@ public final class SharePartition {
     }
 
     /**
-     * Takes in what a member says of its records: all of it, or nothing if it does not hold one of them. What lies before the start offset is
-     * passed over: the log has been cut.
+     * Applies a member's acknowledgements, or none of them if it does not hold all of the records. Offsets before the
+     * start offset are ignored, because the log was truncated.
      */
-    public Errors acknowledge(String member, List<Acknowledgement> said, ShareLimits limits, long nowMs) {
-        for (Acknowledgement each : said) {
+    public Errors acknowledge(String member, List<Acknowledgement> acknowledgements, ShareLimits limits, long nowMs) {
+        for (Acknowledgement each : acknowledgements) {
             long first = Math.max(each.first(), startOffset);
             if (first <= each.last() && !holds(member, first, each.last())) {
                 return Errors.INVALID_RECORD_STATE;
             }
         }
-        for (Acknowledgement each : said) {
+        for (Acknowledgement each : acknowledgements) {
             change(
                     Math.max(each.first(), startOffset),
                     each.last(),
@@ -284,7 +291,7 @@ public final class SharePartition {
                 : range.as(DeliveryState.AVAILABLE).until(limits.pausedUntilMs(range.deliveries(), nowMs));
     }
 
-    /** A member has gone: others may have what it held. Returns whether it held anything. */
+    /** Releases the locks of a member that has left. Returns true if it had any. */
     public boolean release(String member, ShareLimits limits, long nowMs) {
         return giveBack(range -> range.isHeldBy(member), limits, nowMs);
     }
@@ -332,7 +339,10 @@ public final class SharePartition {
         return next;
     }
 
-    /** What waits for the dead letters and is written to do so: of that, a leader that dies hands nothing out again. */
+    /**
+     * Returns the records to write to the dead-letter topic. Only records whose ARCHIVING state is durable qualify, so
+     * that a new leader does not deliver them again.
+     */
     public List<GivenUp> givenUp(SavedShare written) {
         List<GivenUp> due = new ArrayList<>();
         for (StateBatch batch : written.batches()) {
@@ -350,7 +360,7 @@ public final class SharePartition {
         return due;
     }
 
-    /** These records are among the dead letters, or are not to be. */
+    /** Archives records that were written to the dead-letter topic, or that will not be. */
     public void setAside(long first, long last) {
         change(
                 Math.max(first, startOffset),
@@ -359,7 +369,7 @@ public final class SharePartition {
         advance();
     }
 
-    /** Records before this offset are no more. */
+    /** Moves the start offset up to the log's start offset, after older records were deleted. */
     public void logStartsAt(long offset) {
         if (offset > startOffset) {
             if (keys != null) {
@@ -409,7 +419,7 @@ public final class SharePartition {
         }
     }
 
-    /** Whether there is anything to {@link #save} since it was done last. */
+    /** Returns true if the state has changed since the last {@link #save}. */
     public boolean isChanged() {
         return changed;
     }
@@ -432,7 +442,7 @@ public final class SharePartition {
         return new SavedShare(startOffset, (int) Math.min(Integer.MAX_VALUE, done), batches);
     }
 
-    /** What was saved is not written: the next {@link #save} counts in its place. */
+    /** Called when the write of the last {@link #save} failed, so that the next one covers its changes. */
     public void notSaved() {
         changed = true;
         if (keys != null) {
@@ -440,12 +450,14 @@ public final class SharePartition {
         }
     }
 
-    /** What was saved is written. Returns whether that lets others have their turn. */
+    /**
+     * Called when the last {@link #save} is durable. Returns true if that unblocks records that waited for their key.
+     */
     public boolean saved() {
         List<Long> next = keys == null ? List.of() : keys.written();
         for (long offset : next) {
             if (offset >= startOffset) {
-                change(offset, offset, it -> it.untilMs() == InFlight.NOT_THEIR_TURN ? it.until(0) : it);
+                change(offset, offset, it -> it.untilMs() == InFlight.BLOCKED_BY_KEY ? it.until(0) : it);
             }
         }
         return !next.isEmpty();

@@ -4,9 +4,11 @@ package io.tailrace.cluster.share;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * @param stateEpoch to write with
- * @param leaderEpoch of the last leader that is known, or -1
- * @param saved what is known; meaningless with an error
+ * The answer to a {@link ShareStateRequest}.
+ *
+ * @param stateEpoch the epoch that writes must carry
+ * @param leaderEpoch the epoch of the last known leader, or -1
+ * @param saved the stored state; meaningless with an error
  */
 public record ShareStateAnswer(Errors error, String message, int stateEpoch, int leaderEpoch, SavedShare saved) {
 

@@ -26,12 +26,12 @@ import org.apache.kafka.coordinator.share.generated.ShareUpdateValue;
  */
 public final class ShareStateMachine implements CoordinatorState<ShareStateRequest, ShareStateAnswer, Void> {
 
-    /** The heap of one group's state in one partition, and of each range of records in it. */
+    /** The estimated heap size of one share-partition, and of each range of records in it. */
     private static final int SHARE_BYTES = 250;
 
     private static final int RANGE_BYTES = 44;
 
-    private final JournaledMap<ShareKey, KeptShare> shares;
+    private final JournaledMap<ShareKey, StoredShare> shares;
 
     public ShareStateMachine(UndoJournal journal) {
         this.shares = new JournaledMap<>(
@@ -80,16 +80,16 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
         if (it.startOffset() < SavedShare.UNDECIDED) {
             return ShareStateAnswer.refused(Errors.INVALID_REQUEST, "There is no offset " + it.startOffset() + ".");
         }
-        KeptShare kept = shares.get(it.key());
+        StoredShare kept = shares.get(it.key());
         if (kept != null && it.stateEpoch() < kept.stateEpoch()) {
-            return ShareStateAnswer.refused(Errors.FENCED_STATE_EPOCH, "The group has begun anew since.");
+            return ShareStateAnswer.refused(
+                    Errors.FENCED_STATE_EPOCH, "The state was initialized again with another epoch.");
         }
         if (kept != null && (it.stateEpoch() == kept.stateEpoch() || it.startOffset() == SavedShare.UNDECIDED)) {
-            // Asked again, since an answer was lost; or by a group that does not know how far it is: it goes on from
-            // there.
+            // This is a retry, or the request has no start offset. Either way the stored state is kept.
             return answer(kept);
         }
-        KeptShare next = new KeptShare(
+        StoredShare next = new StoredShare(
                 kept == null ? 0 : kept.snapshotEpoch() + 1,
                 it.stateEpoch(),
                 kept == null ? ShareStateRequest.ANY_LEADER : kept.leaderEpoch(),
@@ -99,7 +99,7 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
     }
 
     private ShareStateAnswer read(ShareStateRequest.Read it, Turn<ShareStateAnswer, Void> turn) {
-        KeptShare kept = shares.get(it.key());
+        StoredShare kept = shares.get(it.key());
         if (kept == null) {
             return unknown();
         }
@@ -113,14 +113,15 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
 
     private ShareStateAnswer write(ShareStateRequest.Write it, Turn<ShareStateAnswer, Void> turn) {
         if (!it.news().isSound()) {
-            return ShareStateAnswer.refused(Errors.INVALID_REQUEST, "There are no such offsets.");
+            return ShareStateAnswer.refused(Errors.INVALID_REQUEST, "The state has invalid offsets.");
         }
-        KeptShare kept = shares.get(it.key());
+        StoredShare kept = shares.get(it.key());
         if (kept == null) {
             return unknown();
         }
         if (it.stateEpoch() != kept.stateEpoch()) {
-            return ShareStateAnswer.refused(Errors.FENCED_STATE_EPOCH, "The group has begun anew since.");
+            return ShareStateAnswer.refused(
+                    Errors.FENCED_STATE_EPOCH, "The state was initialized again with another epoch.");
         }
         if (it.leaderEpoch() != ShareStateRequest.ANY_LEADER && it.leaderEpoch() < kept.leaderEpoch()) {
             return fencedLeader();
@@ -137,12 +138,12 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
         return ShareStateAnswer.refused(Errors.FENCED_LEADER_EPOCH, "The partition has a newer leader.");
     }
 
-    private static ShareStateAnswer persisted(ShareKey key, KeptShare next, Turn<ShareStateAnswer, Void> turn) {
+    private static ShareStateAnswer persisted(ShareKey key, StoredShare next, Turn<ShareStateAnswer, Void> turn) {
         turn.persist(ShareStateRecords.written(key, next, turn.nowMs()));
         return answer(next);
     }
 
-    private static ShareStateAnswer answer(KeptShare kept) {
+    private static ShareStateAnswer answer(StoredShare kept) {
         return new ShareStateAnswer(Errors.NONE, "", kept.stateEpoch(), kept.leaderEpoch(), kept.saved());
     }
 
@@ -159,19 +160,19 @@ public final class ShareStateMachine implements CoordinatorState<ShareStateReque
             }
             case ShareUpdateKey it -> {
                 ShareKey key = new ShareKey(it.groupId(), it.topicId(), it.partition());
-                KeptShare kept = shares.get(key);
+                StoredShare kept = shares.get(key);
                 if (kept != null && record.value() instanceof ShareUpdateValue value) {
                     shares.put(key, kept.with(value.leaderEpoch(), kept.updated(ShareStateRecords.read(value))));
                 }
             }
-            default -> {} // of a later release
+            default -> {} // a record type of a later release
         }
     }
 
-    /** The replicated content, for comparing two machines. */
+    /** Prints the replicated state, so that tests can compare two machines. */
     @Override
     public String toString() {
-        Map<String, KeptShare> sorted = new TreeMap<>();
+        Map<String, StoredShare> sorted = new TreeMap<>();
         shares.asMap().forEach((key, kept) -> sorted.put(key.toString(), kept));
         return sorted.toString();
     }

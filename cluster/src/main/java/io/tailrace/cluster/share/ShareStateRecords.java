@@ -15,8 +15,9 @@ import org.apache.kafka.coordinator.share.generated.ShareUpdateValue;
 /**
  * The records of {@code __share_group_state}, in Kafka's format.
  *
- * <p>Kafka writes a snapshot now and then and changes in between, and cuts the log behind old snapshots. Here each record is a snapshot, so that
- * the topic can be compacted like those of the other coordinators. Changes are read all the same.
+ * <p>Kafka writes a snapshot now and then and changes in between, and cuts the log behind old snapshots. Here each
+ * record is a snapshot, so that the topic can be compacted like those of the other coordinators. Kafka's update records
+ * can still be read.
  */
 public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
 
@@ -42,7 +43,7 @@ public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
         return type == CoordinatorRecordType.SHARE_SNAPSHOT.id() ? new ShareSnapshotValue() : new ShareUpdateValue();
     }
 
-    static CoordinatorRecord written(ShareKey key, KeptShare kept, long nowMs) {
+    static CoordinatorRecord written(ShareKey key, StoredShare kept, long nowMs) {
         ShareSnapshotValue value = new ShareSnapshotValue()
                 .setSnapshotEpoch(kept.snapshotEpoch())
                 .setStateEpoch(kept.stateEpoch())
@@ -73,8 +74,8 @@ public final class ShareStateRecords implements CoordinatorRecordCodec.Types {
                 .setPartition(key.partition());
     }
 
-    static KeptShare read(ShareSnapshotValue value) {
-        return new KeptShare(
+    static StoredShare read(ShareSnapshotValue value) {
+        return new StoredShare(
                 value.snapshotEpoch(),
                 value.stateEpoch(),
                 value.leaderEpoch(),

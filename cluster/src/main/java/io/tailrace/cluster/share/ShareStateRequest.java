@@ -4,16 +4,19 @@ package io.tailrace.cluster.share;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
-/** What is asked of the coordinator that keeps the state of share groups. Answered with {@link ShareStateAnswer}. */
+/**
+ * A request to the share coordinator, which stores the state of share groups. Answered with {@link ShareStateAnswer}.
+ */
 public sealed interface ShareStateRequest {
 
-    /** No check of the leader's epoch. */
+    /** Disables the check of the leader epoch. */
     int ANY_LEADER = -1;
 
     /**
-     * A group is to read a partition, from the beginning that is given here.
+     * Sets the start offset of a group in a partition.
      *
-     * @param stateEpoch greater than that of any earlier initialization; writes with another epoch are rejected from now on
+     * @param stateEpoch greater than that of any earlier initialization; writes with another epoch are rejected from
+     *     now on
      * @param startOffset or {@link SavedShare#UNDECIDED}, which changes nothing for a group that has read the partition
      */
     record Initialise(ShareKey key, int stateEpoch, long startOffset) implements ShareStateRequest {}
@@ -24,11 +27,13 @@ public sealed interface ShareStateRequest {
      */
     record Read(ShareKey key, int leaderEpoch) implements ShareStateRequest {}
 
-    /** @param news what is known already may be left out */
+    /**
+     * @param news the changes; state that is already stored may be omitted
+     */
     record Write(ShareKey key, int stateEpoch, int leaderEpoch, SavedShare news) implements ShareStateRequest {}
 
     record Delete(ShareKey key) implements ShareStateRequest {}
 
-    /** These topics are no more. */
+    /** Deletes the state of all groups for these deleted topics. */
     record DropTopics(Set<Uuid> topics) implements ShareStateRequest {}
 }

@@ -22,7 +22,7 @@ final class EarlyCommits {
     private final Map<String, ProducerIdentity> retried = new HashMap<>();
 
     /** Whether the producer should retry; true once for each epoch. */
-    boolean asksTooEarly(End commit) {
+    boolean shouldRetry(End commit) {
         ProducerIdentity producer = new ProducerIdentity(commit.producerId(), commit.producerEpoch());
         return commit.protocol() instanceof OwnEpoch
                 && !producer.equals(retried.put(commit.transactionalId(), producer));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.transaction;
 
-/** What a producer says it is. */
+/** The producer id and epoch that a producer sends. */
 record ProducerIdentity(long producerId, short producerEpoch) {}

@@ -20,8 +20,11 @@ import java.util.Map;
  */
 final class StaleRequestFilter {
 
-    /** A client has one connection to a coordinator, some have a few. */
-    private static final int MOST = 8;
+    /**
+     * The maximum number of connections tracked for one id. Most clients have one connection to a coordinator, some
+     * have a few.
+     */
+    private static final int MAX_CONNECTIONS = 8;
 
     /** By transactional id, connections by which a response went out since the id's transaction last began or ended; the oldest first. */
     private final Map<String, ArrayDeque<Long>> answered = new HashMap<>();
@@ -29,7 +32,10 @@ final class StaleRequestFilter {
     /** By transactional id, the epoch that the last EndTxn assigned, until a transaction begins with it. */
     private final Map<String, Short> unusedEpochs = new HashMap<>();
 
-    /** Whether a request by this connection is timely. It is from then on, as it gets a response now. */
+    /**
+     * Returns true if this connection has had a response since the transaction began. Records the connection, because
+     * this request gets a response now.
+     */
     boolean prove(String transactionalId, short epoch, long connectionId) {
         Short unused = unusedEpochs.get(transactionalId);
         if (unused != null && unused == epoch) {
@@ -39,7 +45,7 @@ final class StaleRequestFilter {
         if (known.contains(connectionId)) {
             return true;
         }
-        if (known.size() == MOST) {
+        if (known.size() == MAX_CONNECTIONS) {
             known.removeFirst();
         }
         known.addLast(connectionId);
@@ -59,7 +65,7 @@ final class StaleRequestFilter {
         unusedEpochs.put(transactionalId, epoch);
     }
 
-    /** A transaction began or ended, and no connection had to do with it. */
+    /** Drops all state of this id, for a transaction that began or ended independently of any connection. */
     void forget(String transactionalId) {
         answered.remove(transactionalId);
         unusedEpochs.remove(transactionalId);

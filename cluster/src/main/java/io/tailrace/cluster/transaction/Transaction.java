@@ -6,15 +6,15 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What is true of one transactional id. Immutable.
+ * The state of one transactional id. Immutable.
  *
- * @param producerEpoch a producer with a lower one has been replaced. For an ending transaction, the epoch of its markers
+ * @param producerEpoch producers with a lower epoch are fenced; for an ending transaction, the epoch of its markers
  * @param timeoutMs how long a transaction may take before it is aborted
- * @param partitions of the transaction that is ongoing or ending
- * @param startMs when that one began, milliseconds since the epoch; -1 without one
- * @param updatedMs when this became true
+ * @param partitions those of the ongoing or ending transaction
+ * @param startMs the start of that transaction in epoch milliseconds, or -1
+ * @param updatedMs the time of the last change
  * @param succession how the producer id changes when its epochs are used up
- * @param raisesEpoch whether the markers of the ending transaction have an epoch above that of its records
+ * @param raisesEpoch true if the markers of the ending transaction have a higher epoch than its records
  */
 public record Transaction(
         String transactionalId,
@@ -28,29 +28,29 @@ public record Transaction(
         Succession succession,
         boolean raisesEpoch) {
 
-    /** The greatest epoch that a producer gets; the one above is left for shutting it out. */
+    /** The highest epoch that a producer gets. The one above is reserved for fencing it. */
     static final short LAST_EPOCH = Short.MAX_VALUE - 1;
 
     /**
-     * Producer ids that follow each other under one transactional id. -1: none.
+     * The neighbouring producer ids under one transactional id, or -1.
      *
-     * @param previous that the producer had until its last transaction used up the epochs
-     * @param next that it goes on with once all partitions know how this transaction ended
+     * @param previous the id that the producer had until its last transaction used up the epochs
+     * @param next the id that it gets once the markers of this transaction are written
      */
     public record Succession(long previous, long next) {
         static final Succession NONE = new Succession(-1, -1);
     }
 
-    /** How a producer stands to the one that has the transactional id now. */
+    /** How a producer's id and epoch relate to the current owner of the transactional id. */
     enum Standing {
         CURRENT,
 
-        /** It is the same producer, and has not heard yet how its last transaction ended. */
+        /** The current owner, which has missed the response to its last EndTxn. */
         ONE_TRANSACTION_BEHIND,
 
         REPLACED,
 
-        /** It never had the transactional id, or too long ago to be remembered. */
+        /** The producer never owned the transactional id, or too long ago to be remembered. */
         UNKNOWN
     }
 
@@ -58,14 +58,14 @@ public record Transaction(
         partitions = Set.copyOf(partitions);
     }
 
-    /** A producer that may begin its first transaction. */
+    /** Returns the state of a newly initialized producer, without a transaction. */
     static Transaction begun(
             String id, long producerId, short epoch, int timeoutMs, Succession succession, long nowMs) {
         return new Transaction(
                 id, producerId, epoch, timeoutMs, TransactionStatus.EMPTY, Set.of(), -1, nowMs, succession, false);
     }
 
-    /** With these partitions too; the first of them begin a transaction. */
+    /** Adds partitions, and begins a transaction if none is ongoing. */
     Transaction with(Set<TopicPartition> more, long nowMs) {
         boolean goesOn = status == TransactionStatus.ONGOING;
         Set<TopicPartition> all = new HashSet<>(goesOn ? partitions : Set.of());
@@ -83,13 +83,14 @@ public record Transaction(
                 false);
     }
 
-    /** Decided; the producer goes on with the epoch it has. */
+    /** Prepares the commit or abort. The producer keeps its epoch. */
     Transaction ending(boolean commit, long nowMs) {
         return ending(commit, producerEpoch, Succession.NONE, nowMs);
     }
 
     /**
-     * Decided; the producer goes on with the next epoch ({@link #goesOnWithId}, {@link #goesOnWithEpoch}).
+     * Prepares the commit or abort. The producer continues with the next epoch ({@link #nextProducerId},
+     * {@link #nextProducerEpoch}).
      *
      * @param freshProducerId for a producer whose epochs are used up
      */
@@ -117,12 +118,12 @@ public record Transaction(
                 epoch != producerEpoch);
     }
 
-    /** All partitions know. */
+    /** Completes the transaction after all markers are written. */
     Transaction ended(long nowMs) {
         return new Transaction(
                 transactionalId,
-                goesOnWithId(),
-                goesOnWithEpoch(),
+                nextProducerId(),
+                nextProducerEpoch(),
                 timeoutMs,
                 status == TransactionStatus.PREPARE_COMMIT
                         ? TransactionStatus.COMPLETE_COMMIT
@@ -135,17 +136,17 @@ public record Transaction(
     }
 
     /** The id that the producer has in its next transaction. */
-    long goesOnWithId() {
+    long nextProducerId() {
         return succession.next() < 0 ? producerId : succession.next();
     }
 
     /** The epoch that the producer has in its next transaction. */
-    short goesOnWithEpoch() {
+    short nextProducerEpoch() {
         return succession.next() < 0 ? producerEpoch : 0;
     }
 
     Standing standing(long id, short epoch) {
-        if (id == goesOnWithId() && epoch == goesOnWithEpoch()) {
+        if (id == nextProducerId() && epoch == nextProducerEpoch()) {
             return Standing.CURRENT;
         }
         boolean isPrevious = id >= 0 && id == succession.previous() && succession.next() < 0;
@@ -155,7 +156,7 @@ public record Transaction(
         return id == producerId || isPrevious ? Standing.REPLACED : Standing.UNKNOWN;
     }
 
-    /** An epoch in which the producer that has the transaction open is one of the past. */
+    /** Returns an epoch that fences the producer of the open transaction. */
     private short fencingEpoch() {
         return (short) Math.min(Short.MAX_VALUE, producerEpoch + 1);
     }

@@ -4,7 +4,7 @@ package io.tailrace.cluster.transaction;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The answer to a {@link TransactionRequest}; which one belongs to which request stands at the request. Immutable. */
+/** The answer to a {@link TransactionRequest}. Each request documents the type of its answer. Immutable. */
 public sealed interface TransactionAnswer {
 
     /** @param error NONE, or why there is no producer id */
@@ -16,11 +16,10 @@ public sealed interface TransactionAnswer {
     }
 
     /**
-     * The transaction is committed or aborted for good.
+     * The result of an EndTxn. Without an error, the commit or abort is durable.
      *
-     * @param error NONE, or why it is not
-     * @param producerId with which the producer begins its next transaction
-     * @param producerEpoch goes with it
+     * @param producerId the id for the producer's next transaction
+     * @param producerEpoch the epoch for that transaction
      */
     record Ended(Errors error, long producerId, short producerEpoch) implements TransactionAnswer {
 
@@ -29,12 +28,12 @@ public sealed interface TransactionAnswer {
         }
     }
 
-    /** Done, or why not. */
+    /** An answer that has only an error code. */
     record Done(Errors error) implements TransactionAnswer {}
 
     /** Ended transactions that still need their markers; at least one. */
     record Ending(List<Transaction> transactions) implements TransactionAnswer {}
 
-    /** In the order of their ids. */
+    /** The transactions, sorted by id. */
     record Found(List<Transaction> transactions) implements TransactionAnswer {}
 }

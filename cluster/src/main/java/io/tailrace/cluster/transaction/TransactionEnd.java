@@ -8,12 +8,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an EndTxn does. Pure.
+ * Decides the outcome of an EndTxn.
  *
  * <pre>
  * each transaction has an epoch of its own:
  *
- * status     | from the producer of now                        | from one that has not heard how its last transaction ended
+ * status     | from the current producer                        | from one that missed its last EndTxn response
  * ONGOING    | decided; goes on with the next epoch            | PRODUCER_FENCED
  * PREPARE_x  | CONCURRENT_TRANSACTIONS                         | same outcome: CONCURRENT_TRANSACTIONS; else see below
  * COMPLETE_x | abort: the next epoch; commit: INVALID_TXN_STATE | same outcome: what it goes on with; else see below
@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A producer that commits an aborted transaction has timed out. It gets PRODUCER_FENCED, after which applications restart
  * (KAFKA-20785). One that aborts what it has committed gets INVALID_TXN_STATE.
  *
- * @param next what is to be written; null if nothing changes
- * @param commitsNothing whether the producer of now wants to commit, and has no transaction
+ * @param next the state to write; null if nothing changes
+ * @param commitsNothing true if the current producer commits without an open transaction
  */
 record TransactionEnd(Ended answer, @Nullable Transaction next, boolean commitsNothing) {
 
@@ -87,7 +87,7 @@ record TransactionEnd(Ended answer, @Nullable Transaction next, boolean commitsN
     }
 
     private static TransactionEnd decided(Transaction next) {
-        return new TransactionEnd(new Ended(Errors.NONE, next.goesOnWithId(), next.goesOnWithEpoch()), next, false);
+        return new TransactionEnd(new Ended(Errors.NONE, next.nextProducerId(), next.nextProducerEpoch()), next, false);
     }
 
     private static TransactionEnd done(Transaction known) {

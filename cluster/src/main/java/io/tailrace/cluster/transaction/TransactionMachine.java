@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionMachine
         implements CoordinatorState<TransactionRequest, TransactionAnswer, TransactionMachine.Decided> {
 
-    /** The end of this id's transaction is in the log. */
+    /** The follow-up for the write that decides this id's commit or abort. */
     public record Decided(String transactionalId) {}
 
     private record Timeout(String transactionalId) implements TimerKey {}
@@ -56,7 +56,7 @@ public final class TransactionMachine
         EXPIRE
     }
 
-    /** The heap of an id with its soft state, and of each partition of its open transaction. */
+    /** The estimated heap size of an id with its soft state, and of each partition of its open transaction. */
     private static final int ID_BYTES = 280;
 
     private static final int PARTITION_BYTES = 100;
@@ -71,7 +71,9 @@ public final class TransactionMachine
 
     // Soft state.
 
-    /** What each producer was before its last step: if the answer was lost, it comes with that again. */
+    /**
+     * Each producer's id and epoch before its last InitProducerId. A retry after a lost response carries them again.
+     */
     private final Map<String, ProducerIdentity> before = new HashMap<>();
 
     private final Set<String> decided = new HashSet<>();
@@ -162,13 +164,16 @@ public final class TransactionMachine
         return new Begun(Errors.NONE, producerId, epoch);
     }
 
-    /** Whether the producer had the id that was replaced because its epochs were used up, and never heard of the next one. */
+    /**
+     * Returns true if the producer still has the id whose epochs were used up, because it missed the response with the
+     * new id.
+     */
     private static boolean usedUp(Transaction known, ProducerIdentity asked) {
         return asked.producerId() != known.producerId()
                 && known.standing(asked.producerId(), asked.producerEpoch()) == Standing.ONE_TRANSACTION_BEHIND;
     }
 
-    /** Whether this is the producer that has the id now. */
+    /** Returns NONE if this producer is the current owner of the transactional id. */
     private static Errors identify(@Nullable Transaction known, long producerId, short producerEpoch) {
         if (known == null) {
             return Errors.INVALID_PRODUCER_ID_MAPPING;
@@ -189,7 +194,7 @@ public final class TransactionMachine
         }
         boolean timely = isTimely(known, add.protocol());
         if (known.status().isEnding() && timely && waiting.add(add, ticket)) {
-            turn.setTimer(new WaitingAdds.Impatient(known.transactionalId()), WaitingAdds.PATIENCE_MS);
+            turn.setTimer(new WaitingAdds.WaitTimeout(known.transactionalId()), WaitingAdds.MAX_WAIT_MS);
         } else {
             turn.reply(ticket, new Done(add(add, known, timely, turn)));
         }
@@ -237,7 +242,7 @@ public final class TransactionMachine
         boolean timely = isTimely(known, end.protocol());
         Transaction next = decision.next();
         if (next == null) {
-            return decision.commitsNothing() && earlyCommits.asksTooEarly(end)
+            return decision.commitsNothing() && earlyCommits.shouldRetry(end)
                     ? Ended.refused(Errors.CONCURRENT_TRANSACTIONS)
                     : decision.answer();
         }
@@ -261,7 +266,7 @@ public final class TransactionMachine
                 || connections.prove(known.transactionalId(), known.producerEpoch(), by.connectionId());
     }
 
-    /** The request begins or ends the transaction. */
+    /** Resets the detection of stale requests, because this request begins or ends a transaction. */
     private void turned(Transaction known, TransactionRequest.Protocol protocol) {
         earlyCommits.forget(known.transactionalId());
         if (protocol instanceof SharedEpoch by) {
@@ -318,7 +323,7 @@ public final class TransactionMachine
                 turn.noHurry(); // without this record, the markers are only written again
             }
             turn.persist(TransactionRecords.written(known.ended(turn.nowMs())));
-            turn.cancelTimer(new WaitingAdds.Impatient(told.transactionalId()));
+            turn.cancelTimer(new WaitingAdds.WaitTimeout(told.transactionalId()));
             waiting.release(told.transactionalId()).forEach(it -> add(it.request(), it.ticket(), turn));
         }
         return Errors.NONE;
@@ -347,7 +352,7 @@ public final class TransactionMachine
         turn.setTimer(OwnTimer.EXPIRE, rules.expiryCheckMs());
     }
 
-    /** Left as it is when the transaction ends: that might still be refused. */
+    /** The timer is not cancelled when the transaction ends, because that write may still be rejected. */
     private static void setTimeout(Transaction transaction, Turn<TransactionAnswer, Decided> turn) {
         turn.setTimer(
                 new Timeout(transaction.transactionalId()),
@@ -367,8 +372,8 @@ public final class TransactionMachine
                     decide(known.fenced(turn.nowMs()), turn);
                 }
             }
-        } else if (timer instanceof WaitingAdds.Impatient impatient) {
-            waiting.release(impatient.transactionalId())
+        } else if (timer instanceof WaitingAdds.WaitTimeout expired) {
+            waiting.release(expired.transactionalId())
                     .forEach(it -> turn.replyNow(it.ticket(), new Done(Errors.CONCURRENT_TRANSACTIONS)));
         } else if (timer == OwnTimer.EXPIRE) {
             turn.setTimer(OwnTimer.EXPIRE, expire(turn) ? rules.expiryCheckMs() : EXPIRY_PAUSE_MS);
@@ -401,7 +406,7 @@ public final class TransactionMachine
                 .toList();
     }
 
-    /** The replicated content in an order that does not depend on how it came about. */
+    /** Prints the replicated state in sorted order, so that tests can compare two machines. */
     @Override
     public String toString() {
         return sorted(transactions.values()).toString();

@@ -21,13 +21,13 @@ import org.apache.kafka.coordinator.transaction.generated.TransactionLogValue.Pa
 /** The records of {@code __transaction_state}, as Kafka's coordinator writes them. */
 public final class TransactionRecords implements CoordinatorRecordCodec.Types {
 
-    /** Of transactions whose producer keeps its id and epoch. */
+    /** The value version for a producer that keeps its id and epoch. */
     private static final short PLAIN = 0;
 
-    /** With tagged fields for what else there is; every release reads it. */
+    /** The value version with tagged fields, for all other cases. Every release can read it. */
     private static final short TAGGED = 1;
 
-    /** What Kafka's coordinator calls the protocol in which each transaction has an epoch of its own. */
+    /** Kafka's transaction version for the protocol with one epoch per transaction. */
     private static final short OWN_EPOCH = 2;
 
     private TransactionRecords() {}

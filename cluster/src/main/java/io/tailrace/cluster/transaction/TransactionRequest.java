@@ -7,7 +7,10 @@ import org.apache.kafka.common.TopicPartition;
 /** A request to the transaction coordinator of one partition. Each names its {@link TransactionAnswer}. */
 public sealed interface TransactionRequest {
 
-    /** How a request shows that it is about the transaction that is open now, and no late one about an earlier transaction. */
+    /**
+     * The way in which a request is tied to the current transaction, so that a delayed request of an earlier one is
+     * detected.
+     */
     sealed interface Protocol {
 
         /**
@@ -23,13 +26,13 @@ public sealed interface TransactionRequest {
     }
 
     /**
-     * A producer starts or restarts. Earlier producers of the id are fenced, and their open transaction is aborted first.
-     * Answered with {@link TransactionAnswer.Begun}.
+     * A producer starts or restarts. Earlier producers of the id are fenced, and their open transaction is aborted
+     * first. Answered with {@link TransactionAnswer.Begun}.
      *
-     * @param producerId that the producer had, if it only wants the next epoch (KIP-360); else -1
-     * @param producerEpoch goes with it
+     * @param producerId the producer's current id, if it only wants the next epoch (KIP-360); else -1
+     * @param producerEpoch its current epoch
      * @param freshProducerId for an id that has none, or whose epochs are used up
-     * @param connectionId by which the request came
+     * @param connectionId the connection of the request
      */
     record Begin(
             String transactionalId,
@@ -54,7 +57,7 @@ public sealed interface TransactionRequest {
             implements TransactionRequest {}
 
     /**
-     * The producer commits or aborts. Answered with {@link TransactionAnswer.Ended} when that is decided for good.
+     * The producer commits or aborts. Answered with {@link TransactionAnswer.Ended} when the decision is durable.
      *
      * @param freshProducerId for a producer whose epochs this transaction uses up ({@link #usesUpEpochs}); else -1
      */
@@ -85,12 +88,12 @@ public sealed interface TransactionRequest {
         }
     }
 
-    /** All partitions of an ending transaction know. Answered with {@link TransactionAnswer.Done}. */
+    /** Reports that all markers of an ending transaction are written. Answered with {@link TransactionAnswer.Done}. */
     record Told(String transactionalId, long producerId, short producerEpoch) implements TransactionRequest {}
 
     /** Answered with {@link TransactionAnswer.Found}: the transaction of this id, or none. */
     record Describe(String transactionalId) implements TransactionRequest {}
 
-    /** Answered with {@link TransactionAnswer.Found}: all. */
+    /** Lists all transactions. Answered with {@link TransactionAnswer.Found}. */
     record ListAll() implements TransactionRequest {}
 }

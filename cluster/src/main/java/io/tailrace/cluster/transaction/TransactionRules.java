@@ -2,7 +2,9 @@
 package io.tailrace.cluster.transaction;
 
 /**
- * @param idExpirationMs {@code transactional.id.expiration.ms}: an id that is unused for so long is forgotten
- * @param expiryCheckMs how often that is looked at
+ * The broker's settings for transactional ids.
+ *
+ * @param idExpirationMs an id that is unused for this long is deleted ({@code transactional.id.expiration.ms})
+ * @param expiryCheckMs the interval between checks for expired ids
  */
 public record TransactionRules(long idExpirationMs, long expiryCheckMs) {}

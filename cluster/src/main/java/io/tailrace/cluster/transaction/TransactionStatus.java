@@ -29,12 +29,12 @@ public enum TransactionStatus {
         this.kafkaName = kafkaName;
     }
 
-    /** In the log. */
+    /** Returns the code in the log record. */
     public byte id() {
         return id;
     }
 
-    /** What tools print. */
+    /** Returns the name that Kafka's responses and tools use. */
     public String protocolName() {
         return kafkaName;
     }
@@ -45,10 +45,10 @@ public enum TransactionStatus {
                 return status;
             }
         }
-        throw new IllegalArgumentException("no status of a transaction has the number " + id);
+        throw new IllegalArgumentException("unknown transaction status " + id);
     }
 
-    /** By the name that tools use; empty if there is none of it. */
+    /** Returns the status with this Kafka name, or empty. */
     public static Optional<TransactionStatus> named(String kafkaName) {
         for (TransactionStatus status : values()) {
             if (status.kafkaName.equals(kafkaName)) {
@@ -58,7 +58,7 @@ public enum TransactionStatus {
         return Optional.empty();
     }
 
-    /** Decided, and not all partitions know. */
+    /** Returns true if the outcome is decided, but not all markers are written. */
     public boolean isEnding() {
         return this == PREPARE_COMMIT || this == PREPARE_ABORT;
     }

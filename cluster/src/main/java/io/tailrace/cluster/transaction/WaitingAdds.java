@@ -14,22 +14,25 @@ import java.util.Map;
 final class WaitingAdds {
 
     /** How long a request waits. */
-    static final long PATIENCE_MS = 100;
+    static final long MAX_WAIT_MS = 100;
 
-    /** Of one transactional id: a producer writes to several nodes at once, each of which asks. */
-    private static final int MOST = 100;
+    /**
+     * The maximum number of waiting requests for one id. A producer writes to several nodes at once, and each of them
+     * sends one.
+     */
+    private static final int MAX_WAITING = 100;
 
     record Waiting(TransactionRequest.Add request, long ticket) {}
 
-    /** The requests of this id have waited for long enough. */
-    record Impatient(String transactionalId) implements TimerKey {}
+    /** The timer that ends the wait of this id's requests. */
+    record WaitTimeout(String transactionalId) implements TimerKey {}
 
     private final Map<String, List<Waiting>> byId = new HashMap<>();
 
-    /** Whether it may wait. */
+    /** Queues a request. Returns false if the queue is full. */
     boolean add(TransactionRequest.Add request, long ticket) {
         List<Waiting> waiting = byId.computeIfAbsent(request.transactionalId(), first -> new ArrayList<>(1));
-        return waiting.size() < MOST && waiting.add(new Waiting(request, ticket));
+        return waiting.size() < MAX_WAITING && waiting.add(new Waiting(request, ticket));
     }
 
     /** Whether any request of this id waits. */
@@ -37,7 +40,7 @@ final class WaitingAdds {
         return byId.containsKey(transactionalId);
     }
 
-    /** All that wait, in their order; they do no longer. */
+    /** Removes and returns the waiting requests of this id, in arrival order. */
     List<Waiting> release(String transactionalId) {
         List<Waiting> waiting = byId.remove(transactionalId);
         return waiting == null ? List.of() : waiting;

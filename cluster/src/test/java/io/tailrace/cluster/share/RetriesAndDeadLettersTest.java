@@ -112,7 +112,7 @@ class RetriesAndDeadLettersTest {
             }
         }
         assertThat(partition.nextOffset()).as("new records wait").isEqualTo(Long.MAX_VALUE);
-        assertThat(partition.save().batches()).hasSizeLessThan(SharePartition.MOST_RANGES + 1_000);
+        assertThat(partition.save().batches()).hasSizeLessThan(SharePartition.MAX_RANGES + 1_000);
 
         partition.expire(limits, 60_000);
         for (int round = 0; round < 60; round++) {

@@ -86,7 +86,7 @@ final class TransactionHarness extends CoordinatorHarness<TransactionRequest, Tr
     Errors add(Begun producer, TopicPartition partition, Protocol protocol) {
         long ticket = send(addition(producer, partition, protocol));
         if (isOpen(ticket)) {
-            advance(WaitingAdds.PATIENCE_MS);
+            advance(WaitingAdds.MAX_WAIT_MS);
         }
         return answer(ticket, Done.class).error();
     }

@@ -25,7 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One classic group: its members and its generation. {@link Rebalances} does what takes time.
+ * One classic group: its members and its generation. {@link Rebalances} runs its rebalances.
  *
  * <p>The {@link ClassicSnapshot} is replicated. The rest is built from it when the partition is loaded.
  */
@@ -73,7 +73,7 @@ final class ClassicGroup implements Group {
         snapshot.set(Optional.of(next));
     }
 
-    /** Takes over the state of the snapshot. No request waits. */
+    /** Restores the live state from the snapshot after a load, when no requests are pending. */
     void restore() {
         snapshot.get().ifPresent(known -> {
             var value = known.value();
@@ -103,7 +103,7 @@ final class ClassicGroup implements Group {
         });
     }
 
-    /** Becomes a stable group of these members, which were in a group of another kind. */
+    /** Turns this into a stable group with the members of a group of another kind. */
     void become(Roster roster, String type, long nowMs) {
         generation = roster.generation();
         for (Roster.Member each : roster.members()) {
@@ -122,7 +122,10 @@ final class ClassicGroup implements Group {
         enter(ClassicState.STABLE, nowMs);
     }
 
-    /** As {@link #become}, for members from another cluster. No response of Kafka names their generation or their leader. */
+    /**
+     * Like {@link #become}, for members from another cluster. Their generation and leader are unknown, because no Kafka
+     * response contains them.
+     */
     void takeOver(List<Roster.Member> strangers, String type, long nowMs) {
         become(new Roster(0, null, strangers), type, nowMs);
         leader = null;
@@ -169,7 +172,10 @@ final class ClassicGroup implements Group {
         return generation == 0 && protocolName != null;
     }
 
-    /** Checks the generation that a known member names, or learns it. */
+    /**
+     * Returns true if a member's generation is the current one. A group from another cluster adopts the first
+     * generation that it sees.
+     */
     boolean acceptsGeneration(int named) {
         if (lacksGeneration() && named > 0) {
             generation = named;
@@ -191,7 +197,7 @@ final class ClassicGroup implements Group {
         return memberId.equals(leader);
     }
 
-    /** Begins the next generation with the members there are. */
+    /** Starts the next generation with the current members. */
     void beginGeneration(long nowMs) {
         generation++;
         unsynced.clear();
@@ -370,10 +376,10 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * The wait of the first rebalance.
+     * The initial rebalance delay.
      *
-     * @param delayMs of the current part
-     * @param remainingMs by which it may still be extended
+     * @param delayMs the length of the current wait
+     * @param remainingMs the time by which the delay may still be extended
      */
     record InitialDelay(long delayMs, long remainingMs) {}
 
@@ -404,7 +410,7 @@ final class ClassicGroup implements Group {
         storingAssignment = storing;
     }
 
-    // As offsets and administration see it.
+    // Methods for offset and admin requests.
 
     @Override
     public String groupId() {

@@ -46,7 +46,7 @@ import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
  */
 public final class ClassicKind implements GroupKind {
 
-    /** The assignment of this generation is durable, or was refused. */
+    /** The follow-up for the write of this generation's assignment. */
     record AssignmentStored(String groupId, int generation) implements GroupFollowUp {}
 
     /** A migration removed the classic group. If the log refuses that, the group continues. */
@@ -67,7 +67,7 @@ public final class ClassicKind implements GroupKind {
         this.handover = new Handover(rules, groups, this, rebalances, joins);
     }
 
-    /** The classic half of migrations. */
+    /** Returns the classic protocol's side of group migration. */
     public Handover handover() {
         return handover;
     }
@@ -110,7 +110,7 @@ public final class ClassicKind implements GroupKind {
                 disconnected(it, turn);
                 turn.replyNow(ticket, new AdminRequest.Done(Errors.NONE, null));
             }
-            default -> throw new IllegalArgumentException("not served: " + request.getClass());
+            default -> throw new IllegalArgumentException("unexpected request: " + request.getClass());
         }
         if (request instanceof KafkaRequest it
                 ? it.message() instanceof JoinGroupRequestData || it.message() instanceof LeaveGroupRequestData
@@ -129,7 +129,7 @@ public final class ClassicKind implements GroupKind {
                         new KafkaResponse(new HeartbeatResponseData()
                                 .setErrorCode(heartbeat(heartbeat, turn).code())));
             case LeaveGroupRequestData leave -> turn.replyNow(ticket, new KafkaResponse(leave(leave, turn)));
-            default -> throw new IllegalArgumentException("not served: " + request.message());
+            default -> throw new IllegalArgumentException("unexpected request: " + request.message());
         }
     }
 
@@ -152,7 +152,7 @@ public final class ClassicKind implements GroupKind {
         }
         if (existing instanceof ClassicGroup group) {
             if (join.memberId().isEmpty()) {
-                handover.dropStrangers(group, turn);
+                handover.dropImportedMembers(group, turn);
             }
             joins.join(group, join, client, ticket, turn);
             return;
@@ -175,7 +175,7 @@ public final class ClassicKind implements GroupKind {
         group.unsynced().remove(sync.memberId());
         if (group.state() == ClassicState.STABLE) {
             rebalances.keepAlive(group, sync.memberId(), turn);
-            // The assignment is durable, or this state would not be Stable.
+            // In state Stable the assignment is already durable.
             turn.replyNow(ticket, synced(group, member));
             return;
         }
@@ -209,7 +209,7 @@ public final class ClassicKind implements GroupKind {
         };
     }
 
-    /** Writes the leader's assignment; a member that the leader forgot gets an empty one. */
+    /** Writes the leader's assignment. A member that the leader omitted gets an empty one. */
     private void store(ClassicGroup group, SyncGroupRequestData sync, Turn<GroupAnswer, GroupFollowUp> turn) {
         Map<String, byte[]> assignments = new HashMap<>();
         sync.assignments().forEach(each -> assignments.put(each.memberId(), each.assignment()));
@@ -312,7 +312,7 @@ public final class ClassicKind implements GroupKind {
         });
     }
 
-    /** Members' metadata and assignments are shown in a stable group only. */
+    /** Returns the protocol and the members' metadata only if the group is stable. */
     private DescribedGroup describe(String groupId) {
         ClassicGroup group = find(groupId).orElse(null);
         DescribedGroup described = new DescribedGroup().setGroupId(groupId);

@@ -7,8 +7,8 @@ import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log knows of a classic group: one generation with its members and their assignments, in a {@code GroupMetadataValue}. This is the
- * replicated state; the members that have joined for the next generation are not.
+ * The replicated state of a classic group: one generation with its members and assignments, in a
+ * {@code GroupMetadataValue}. Members that have joined for the next generation are not replicated.
  */
 record ClassicSnapshot(GroupMetadataValue value) {
 

@@ -11,7 +11,7 @@ package io.tailrace.cluster.group.classic;
  *     -> COMPLETING       all have joined; responses have the generation, that of the leader all members
  *     -> EMPTY            all have left
  *   COMPLETING_REBALANCE  SyncGroup waits until the assignments of the leader are durable.
- *     -> STABLE           it is
+ *     -> STABLE     they are durable
  *     -> PREPARING        a member joins, changes, leaves or disappears, or the log refuses the assignments
  *   STABLE                SyncGroup returns the assignment at once.
  *     -> PREPARING        a member joins, changes, leaves, disappears, or never sends SyncGroup (KAFKA-9752)
@@ -32,7 +32,7 @@ public enum ClassicState {
         this.kafkaName = kafkaName;
     }
 
-    /** As ListGroups and DescribeGroups show it. */
+    /** Returns the name that ListGroups and DescribeGroups use. */
     public String kafkaName() {
         return kafkaName;
     }

@@ -23,7 +23,10 @@ public final class Handover {
 
     private static final String CONSUMER = "consumer";
 
-    /** The defaults of Kafka's clients, for members from another cluster. No response names their own values. */
+    /**
+     * The defaults of Kafka's clients. Used for members from another cluster, because no response contains their actual
+     * values.
+     */
     private static final int SESSION_TIMEOUT_MS = 45_000;
 
     private static final int REBALANCE_TIMEOUT_MS = 300_000;
@@ -107,7 +110,10 @@ public final class Handover {
         }
     }
 
-    /** The members keep their ids and partitions, so their commits count, and they read nothing twice. */
+    /**
+     * Copies the members of a group in another cluster. They keep their ids and partitions, so their commits are
+     * accepted and they read nothing twice.
+     */
     Errors takeOver(AdminRequest.TakeOver request, Turn<GroupAnswer, GroupFollowUp> turn) {
         DescribedGroup original = request.original();
         ClassicGroup group = groups.find(request.groupId(), ClassicGroup.class)
@@ -140,8 +146,11 @@ public final class Handover {
         return Errors.NONE;
     }
 
-    /** A new member comes before all members from another cluster: the clients were restarted. It must not wait for the old sessions to end. */
-    void dropStrangers(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+    /**
+     * Removes the copied members if a new member joins before any of them has connected. The clients were restarted,
+     * and must not wait for the old sessions to expire.
+     */
+    void dropImportedMembers(ClassicGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (group.lacksGeneration() && group.state() == ClassicState.STABLE) {
             List.copyOf(group.members()).forEach(member -> rebalances.forget(group, member, turn));
             rebalances.rebalance(group, turn);

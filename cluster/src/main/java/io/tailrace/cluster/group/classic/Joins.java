@@ -149,8 +149,8 @@ record Joins(GroupRules rules, Rebalances rebalances) {
     }
 
     /**
-     * A static member has restarted (KIP-345), and fences the one before. If the group is stable and its protocol stays
-     * the same, there is no rebalance: the new member id takes over the assignment.
+     * A static member has restarted (KIP-345), and fences its previous incarnation. If the group is stable and its
+     * protocol stays the same, there is no rebalance: the new member id takes over the assignment.
      */
     private void replaceStatic(
             ClassicGroup group,
@@ -181,7 +181,7 @@ record Joins(GroupRules rules, Rebalances rebalances) {
         boolean skip = maySkip && group.isLeader(newId);
         JoinGroupResponseData response = Rebalances.joined(group, newId, skip).setSkipAssignment(skip);
         if (!maySkip && formerLeader != null) {
-            // The client must not take itself for the leader, so it gets its own former id as that of the leader.
+            // The client must not think that it is the leader, so the response names the previous leader id.
             response.setLeader(formerLeader);
         }
         turn.reply(ticket, new KafkaResponse(response));

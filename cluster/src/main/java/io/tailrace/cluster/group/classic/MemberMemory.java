@@ -5,10 +5,13 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the heap of the members of classic groups. They are soft state, and need not have reached the log. */
+/**
+ * Estimates the heap size of the members of classic groups. Log records do not show it, because members may not have
+ * been written yet.
+ */
 final class MemberMemory {
 
-    /** A member or a promised member id, with its timer. */
+    /** The estimated heap size of a member or a pending member id, including its timer. */
     private static final int MEMBER_BYTES = 500;
 
     private static final int PROTOCOL_BYTES = 100;

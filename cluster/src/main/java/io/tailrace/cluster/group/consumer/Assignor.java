@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Assigns each partition of a subscribed topic to exactly one of its subscribers. Equal input gives equal output. */
 interface Assignor {
 
-    /** As members ask for it. */
+    /** Returns the name by which members select this assignor. */
     String name();
 
     /**
@@ -24,11 +24,12 @@ interface Assignor {
     Map<String, NavigableSet<PartitionId>> assign(List<Candidate> members, NavigableMap<Uuid, Integer> partitionCounts);
 
     /**
-     * A member as assignors see it.
+     * The assignor's view of a member.
      *
-     * @param topics that exist and that it subscribes to
-     * @param current what it was to hold before
-     * @param nextReportMs when its next heartbeat is expected, or {@link Long#MAX_VALUE}: changes reach the earliest member first
+     * @param topics the existing topics that it subscribes to
+     * @param current its previous target assignment
+     * @param nextReportMs the expected time of its next heartbeat, or {@link Long#MAX_VALUE}; an earlier member learns
+     *     of a change sooner
      */
     record Candidate(
             String memberId,

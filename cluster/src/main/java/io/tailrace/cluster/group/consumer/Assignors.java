@@ -17,7 +17,7 @@ final class Assignors {
         return ALL.stream().filter(assignor -> assignor.name().equals(name)).findFirst();
     }
 
-    /** For people. */
+    /** Returns the names for an error message. */
     static String names() {
         return String.join(", ", ALL.stream().map(Assignor::name).toList());
     }

@@ -60,7 +60,7 @@ record ClassicMembers(
         return switch (request) {
             case MemberDisconnected it -> disconnected(group, it, turn);
             case KafkaRequest it -> new KafkaResponse(decide(group, it.message(), it.client(), turn));
-            default -> throw new IllegalArgumentException("not served: " + request);
+            default -> throw new IllegalArgumentException("unexpected request: " + request);
         };
     }
 
@@ -73,16 +73,16 @@ record ClassicMembers(
                 new HeartbeatResponseData()
                         .setErrorCode(heartbeat(group, heartbeat, turn).code());
             case LeaveGroupRequestData leave -> leave(group, leave, turn);
-            default -> throw new IllegalArgumentException("not served: " + request);
+            default -> throw new IllegalArgumentException("unexpected request: " + request);
         };
     }
 
     private JoinGroupResponseData join(
             ConsumerGroup group, JoinGroupRequestData join, Client client, Turn<GroupAnswer, GroupFollowUp> turn) {
         String memberId = join.memberId().isEmpty() ? client.newMemberId(join.groupInstanceId()) : join.memberId();
-        EmbeddedProtocol.Subscribed said = subscription(join).orElse(null);
+        EmbeddedProtocol.Subscribed subscribed = subscription(join).orElse(null);
         Errors refusal = joinRefusal(group, join, memberId);
-        if (refusal != Errors.NONE || said == null) {
+        if (refusal != Errors.NONE || subscribed == null) {
             return refused(refusal == Errors.NONE ? Errors.INCONSISTENT_GROUP_PROTOCOL : refusal, join.memberId());
         }
         if (join.memberId().isEmpty() && join.groupInstanceId() == null && ClassicKind.needsKnownId(client)) {
@@ -94,15 +94,15 @@ record ClassicMembers(
                 ? group.member(memberId)
                 : rebalance.replace(group, owner, memberId, turn);
         Subscription former = before == null ? Subscription.NONE : before.subscription();
-        Subscription next = former.joined(join, client, said);
+        Subscription next = former.joined(join, client, subscribed);
         boolean changed = rebalance.refresh(group.groupId(), memberId, before, next, null, turn);
         rebalance.retarget(group, turn);
-        // It has taken over its last assignment before it joins again.
+        // A classic member has applied its last assignment before it rejoins.
         MemberAssignment holds =
-                rebalance.reconcile(group, memberId, new Reconciler.Report(said.owned(), true), changed, turn);
+                rebalance.reconcile(group, memberId, new Reconciler.Report(subscribed.owned(), true), changed, turn);
         expectSync(group, memberId, turn);
         if (migration.downgrades(group, Set.of()) && !former.usesClassic() && before != null) {
-            // The last member of the consumer protocol became, or was replaced by, this one.
+            // This member was, or has replaced, the last member that used the consumer protocol.
             migration.downgrade(group, Set.of(), turn);
         }
         return new JoinGroupResponseData()
@@ -119,7 +119,10 @@ record ClassicMembers(
                 .setMemberId(memberId);
     }
 
-    /** The same for each protocol that the member offers, so the first one will do; empty if it cannot be read. */
+    /**
+     * Parses the subscription of the first offered protocol, since all have the same one. Returns empty if it is
+     * malformed.
+     */
     private Optional<EmbeddedProtocol.Subscribed> subscription(JoinGroupRequestData join) {
         return join.protocols().isEmpty()
                 ? Optional.empty()
@@ -154,37 +157,37 @@ record ClassicMembers(
     }
 
     /** The member that a request is from, or an error. */
-    private record Speaker(Errors error, @Nullable ConsumerMember member) {}
+    private record Sender(Errors error, @Nullable ConsumerMember member) {}
 
-    private static Speaker identify(ConsumerGroup group, String memberId, @Nullable String instanceId) {
+    private static Sender identify(ConsumerGroup group, String memberId, @Nullable String instanceId) {
         ConsumerMember member = instanceId == null ? group.member(memberId) : group.staticMember(instanceId);
         if (member == null) {
-            return new Speaker(Errors.UNKNOWN_MEMBER_ID, null);
+            return new Sender(Errors.UNKNOWN_MEMBER_ID, null);
         }
         return member.memberId().equals(memberId)
-                ? new Speaker(Errors.NONE, member)
-                : new Speaker(Errors.FENCED_INSTANCE_ID, null);
+                ? new Sender(Errors.NONE, member)
+                : new Sender(Errors.FENCED_INSTANCE_ID, null);
     }
 
-    /** A classic member in the generation that it thinks it is in. */
-    private static Speaker identify(ConsumerGroup group, String memberId, @Nullable String instanceId, int generation) {
-        Speaker speaker = identify(group, memberId, instanceId);
-        ConsumerMember member = speaker.member();
+    /** Returns the member if it uses the classic protocol and the request has its current generation. */
+    private static Sender identify(ConsumerGroup group, String memberId, @Nullable String instanceId, int generation) {
+        Sender sender = identify(group, memberId, instanceId);
+        ConsumerMember member = sender.member();
         if (member == null) {
-            return speaker;
+            return sender;
         }
         if (!member.subscription().usesClassic()) {
-            return new Speaker(Errors.UNKNOWN_MEMBER_ID, null);
+            return new Sender(Errors.UNKNOWN_MEMBER_ID, null);
         }
-        return generation == member.assignment().memberEpoch() ? speaker : new Speaker(Errors.ILLEGAL_GENERATION, null);
+        return generation == member.assignment().memberEpoch() ? sender : new Sender(Errors.ILLEGAL_GENERATION, null);
     }
 
     private SyncGroupResponseData sync(
             ConsumerGroup group, SyncGroupRequestData sync, Turn<GroupAnswer, GroupFollowUp> turn) {
-        Speaker speaker = identify(group, sync.memberId(), sync.groupInstanceId(), sync.generationId());
-        ConsumerMember member = speaker.member();
+        Sender sender = identify(group, sync.memberId(), sync.groupInstanceId(), sync.generationId());
+        ConsumerMember member = sender.member();
         if (member == null) {
-            return new SyncGroupResponseData().setErrorCode(speaker.error().code());
+            return new SyncGroupResponseData().setErrorCode(sender.error().code());
         }
         ClassicProtocol protocol = Objects.requireNonNull(member.subscription().classic())
                 .protocols()
@@ -194,7 +197,7 @@ record ClassicMembers(
         if (!consistent) {
             return new SyncGroupResponseData().setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code());
         }
-        // A member that has to give something back must first hear what it may keep.
+        // A member that must revoke partitions first needs the assignment that says which ones it keeps.
         if (isBehind(group, member, turn.nowMs()) && member.assignment().state() != MemberState.UNREVOKED_PARTITIONS) {
             expectJoin(group, member, turn);
             return new SyncGroupResponseData().setErrorCode(Errors.REBALANCE_IN_PROGRESS.code());
@@ -209,10 +212,10 @@ record ClassicMembers(
     }
 
     private Errors heartbeat(ConsumerGroup group, HeartbeatRequestData request, Turn<GroupAnswer, GroupFollowUp> turn) {
-        Speaker speaker = identify(group, request.memberId(), request.groupInstanceId(), request.generationId());
-        ConsumerMember member = speaker.member();
+        Sender sender = identify(group, request.memberId(), request.groupInstanceId(), request.generationId());
+        ConsumerMember member = sender.member();
         if (member == null) {
-            return speaker.error();
+            return sender.error();
         }
         rebalance.noticeTopics(group, turn);
         rebalance.keepAlive(group, member, turn);
@@ -245,7 +248,7 @@ record ClassicMembers(
         turn.setTimer(new ConsumerTimer.Join(group.groupId(), member.memberId()), byMs - turn.steadyMs());
     }
 
-    /** Members of the consumer protocol, too: an administrator may remove any static member by its instance id. */
+    /** Removes members of either protocol, because an administrator may remove any static member by its instance id. */
     private LeaveGroupResponseData leave(
             ConsumerGroup group, LeaveGroupRequestData leave, Turn<GroupAnswer, GroupFollowUp> turn) {
         LeaveGroupResponseData response = new LeaveGroupResponseData();
@@ -255,12 +258,12 @@ record ClassicMembers(
                     leaver.groupInstanceId() != null && leaver.memberId().isEmpty()
                             ? group.staticMember(leaver.groupInstanceId())
                             : null;
-            Speaker speaker = named == null
+            Sender sender = named == null
                     ? identify(group, leaver.memberId(), leaver.groupInstanceId())
-                    : new Speaker(Errors.NONE, named);
-            response.members().add(ClassicKind.left(leaver, speaker.error()));
-            if (speaker.member() != null) {
-                leaving.add(speaker.member());
+                    : new Sender(Errors.NONE, named);
+            response.members().add(ClassicKind.left(leaver, sender.error()));
+            if (sender.member() != null) {
+                leaving.add(sender.member());
             }
         }
         rebalance.remove(group, leaving, turn);

@@ -20,9 +20,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.GroupType;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One consumer group: what the log has of it, and the indexes over that which heartbeats need.
- */
+/** The replicated state of one consumer group, with the indexes that heartbeats need. */
 final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<PartitionId>> {
 
     private final ConsumerKind kind;
@@ -30,10 +28,10 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
     private final JournaledMap<String, ResolvedRegex> regexes;
     private final JournaledMap<PartitionId, String> holders;
 
-    private final Seen seen = new Seen();
-    /** By when a classic member must have joined again; soft, as its timers are. */
+    private final CheckedTopics checkedTopics = new CheckedTopics();
+    /** The deadlines for classic members to rejoin. Not replicated. */
     private final Map<String, Long> joinDeadlinesMs = new HashMap<>();
-    /** When members of the consumer protocol were asked to report next; soft, too. */
+    /** The expected time of each member's next heartbeat, for the consumer protocol. Not replicated. */
     private final Map<String, Long> nextReportsMs = new HashMap<>();
 
     ConsumerGroup(String groupId, ConsumerKind kind, UndoJournal journal) {
@@ -44,7 +42,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         this.holders = new JournaledMap<>(journal);
     }
 
-    // Changed by records alone.
+    // Mutators, called only when a record is applied.
 
     void setHasPartitionMetadata(boolean has) {
         hasPartitionMetadata.set(has);
@@ -102,17 +100,17 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         }
     }
 
-    // Read by decisions.
+    // Accessors.
 
     boolean hasPartitionMetadata() {
         return hasPartitionMetadata.get();
     }
 
-    Seen seen() {
-        return seen;
+    CheckedTopics checkedTopics() {
+        return checkedTopics;
     }
 
-    /** By when this member must have joined again: the deadline that it was given before, if it was. */
+    /** Returns the member's deadline to rejoin. Sets it to {@code otherwiseMs} if there is none yet. */
     long joinDeadlineMs(String memberId, long otherwiseMs) {
         return joinDeadlinesMs.computeIfAbsent(memberId, id -> otherwiseMs);
     }
@@ -130,7 +128,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         return nextReportsMs.getOrDefault(memberId, Long.MAX_VALUE);
     }
 
-    /** Whether every member that stays speaks the classic protocol, and there is one. */
+    /** Returns true if at least one member stays, and all that stay use the classic protocol. */
     boolean allClassicWithout(Set<String> leaving) {
         List<ConsumerMember> staying = anyOrder().stream()
                 .filter(member -> !leaving.contains(member.memberId()))
@@ -139,9 +137,9 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
                 && staying.stream().allMatch(member -> member.subscription().usesClassic());
     }
 
-    /** Whether all members that speak the classic protocol know one of these. */
+    /** Returns true if all classic members support one of these protocols. */
     boolean sharesProtocol(List<String> names) {
-        List<ClassicTraits> classic = anyOrder().stream()
+        List<ClassicMetadata> classic = anyOrder().stream()
                 .flatMap(member -> Stream.ofNullable(member.subscription().classic()))
                 .toList();
         return names.stream().anyMatch(name -> classic.stream().allMatch(traits -> traits.protocols().stream()
@@ -157,7 +155,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         return regexes.asMap();
     }
 
-    /** The patterns that members have. */
+    /** Returns the patterns that members subscribe to. */
     NavigableSet<String> subscribedRegexes() {
         NavigableSet<String> subscribed = new TreeSet<>();
         for (ConsumerMember member : anyOrder()) {
@@ -169,7 +167,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         return subscribed;
     }
 
-    /** What a subscription stands for; a pattern that was not resolved yet stands for nothing. */
+    /** Returns the topics of a subscription. An unresolved pattern adds none. */
     NavigableSet<String> topicsOf(Subscription subscription) {
         ResolvedRegex resolved = subscription.topicRegex() == null ? null : regexes.get(subscription.topicRegex());
         if (resolved == null) {
@@ -192,7 +190,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         return topics;
     }
 
-    /** The assignor with most votes; of equals, the first by name; without votes, the default. */
+    /** Returns the assignor with the most votes, or the default without votes. A tie goes to the first name. */
     Assignor assignor() {
         Map<String, Integer> votes = new TreeMap<>();
         for (ConsumerMember member : anyOrder()) {
@@ -212,7 +210,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         return Assignors.find(elected).orElse(Assignors.DEFAULT);
     }
 
-    // As offsets and administration see it.
+    // Methods for offset and admin requests.
 
     @Override
     public GroupType type() {

@@ -26,10 +26,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles ConsumerGroupHeartbeat: a member joins, reports, subscribes, acknowledges revoked partitions and leaves with this one request.
+ * Handles ConsumerGroupHeartbeat: a member joins, stays alive, subscribes, acknowledges revoked partitions and leaves
+ * with this one request.
  *
- * <p>A heartbeat takes the group through its {@link ConsumerRebalance}. The response has the member's assignment only if that changed, or if the member
- * sent all its fields. A heartbeat without news costs a few comparisons.
+ * <p>A heartbeat takes the group through its {@link ConsumerRebalance}. The response has the member's assignment only
+ * if that changed, or if the member sent all its fields. A heartbeat that changes nothing costs only a few comparisons.
  */
 record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migration migration, MemberChecks members) {
 
@@ -42,7 +43,7 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
         return request.memberEpoch() < 0 ? leave(request, turn) : heartbeat(request, client, turn);
     }
 
-    /** Checks the fields of the request alone. */
+    /** Validates the request's fields, without looking at the group. */
     private static @Nullable Refusal malformed(ConsumerGroupHeartbeatRequestData request) {
         Refusal malformed = MemberChecks.malformed(
                 request.groupId(), request.memberId(), request.memberEpoch(), request.instanceId(), request.rackId());
@@ -79,11 +80,11 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
         return null;
     }
 
-    /** Checks a heartbeat of a member that does not leave against the group. */
+    /** Validates a heartbeat against the group. Not used for members that leave. */
     private @Nullable Refusal refusal(ConsumerGroupHeartbeatRequestData request, @Nullable Group existing) {
         if (!(existing instanceof ConsumerGroup group)) {
             Refusal elsewhere =
-                    joins(request) ? foundingRefusal(request, existing) : members.notFound(request.groupId(), existing);
+                    joins(request) ? creationRefusal(request, existing) : members.notFound(request.groupId(), existing);
             return elsewhere == null ? badRegex(request, null) : elsewhere;
         }
         if (group.size() >= members.maxSize() && group.member(request.memberId()) == null) {
@@ -94,7 +95,7 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
         return refusal == null ? badRegex(request, group) : refusal;
     }
 
-    private @Nullable Refusal foundingRefusal(ConsumerGroupHeartbeatRequestData join, @Nullable Group existing) {
+    private @Nullable Refusal creationRefusal(ConsumerGroupHeartbeatRequestData join, @Nullable Group existing) {
         return existing == null || MemberChecks.isReplaceable(existing)
                 ? null
                 : migration.upgradeRefusal(existing, join);
@@ -200,7 +201,10 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
         }
     }
 
-    /** Returns the member as it was. A static member that returns under a new id takes over what its former id had. */
+    /**
+     * Returns the member before this heartbeat, or null if it is new. A returning static member first inherits the
+     * state of its old member id.
+     */
     private @Nullable ConsumerMember takeOver(
             ConsumerGroupHeartbeatRequestData request, Turn<GroupAnswer, GroupFollowUp> turn) {
         ConsumerGroup group =
@@ -222,7 +226,7 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
             Turn<GroupAnswer, GroupFollowUp> turn) {
         if (before != null
                 && before.subscription().isUnchangedBy(request, client)
-                && rebalance.nothingNew(group(request.groupId()), turn)) {
+                && rebalance.isUpToDate(group(request.groupId()), turn)) {
             return false;
         }
         Subscription former = before == null ? Subscription.NONE : before.subscription();

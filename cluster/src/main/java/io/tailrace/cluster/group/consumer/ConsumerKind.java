@@ -47,7 +47,7 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
  */
 public final class ConsumerKind extends ModernKind<ConsumerGroup> {
 
-    /** Something of this group was written; if that is refused, what was kept beside the log must be forgotten. */
+    /** Marks a write to this group. If the write is rejected, the group's cached state must be dropped. */
     record Changed(String groupId) implements GroupFollowUp {}
 
     private final TopicCounts topics;
@@ -57,7 +57,7 @@ public final class ConsumerKind extends ModernKind<ConsumerGroup> {
     private final ClassicMembers classicMembers;
 
     /**
-     * @param classic where live groups come from and go to when they change their protocol
+     * @param classic converts live groups from and to the classic protocol
      * @param image the newest cluster image that this node knows
      */
     public ConsumerKind(ConsumerRules rules, GroupTable groups, Handover classic, Supplier<ClusterImage> image) {
@@ -193,13 +193,13 @@ public final class ConsumerKind extends ModernKind<ConsumerGroup> {
     @Override
     public void onRefused(GroupFollowUp followUp, Errors error, Turn<GroupAnswer, GroupFollowUp> turn) {
         find(((Changed) followUp).groupId()).ifPresent(group -> {
-            group.seen().forget();
+            group.checkedTopics().forget();
             startTimers(group, turn);
         });
     }
 
     @Override
     protected void startTimers(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
-        group.members().forEach(member -> rebalance.arm(group, member, turn));
+        group.members().forEach(member -> rebalance.startTimers(group, member, turn));
     }
 }

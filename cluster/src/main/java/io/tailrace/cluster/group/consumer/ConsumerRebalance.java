@@ -21,26 +21,30 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a consumer group moves, whichever protocol the member speaks that moves it:
+ * The rebalance steps of a consumer group, for members of either protocol:
  *
- * <pre>
- *   1 the member is added or changed                                       records 5, 16
- *   2 its subscription or the topics behind it changed: next group epoch   record 3
- *   3 the group epoch is ahead of the target's, and has been for long enough
- *     since the last assignment: assign anew                               records 7, 6
- *   4 the member is not where the target wants it: one step towards it     record 8
- * </pre>
+ * <ol>
+ *   <li>Add or update the member (records 5, 16).
+ *   <li>Bump the group epoch if the subscription or its topics changed (record 3).
+ *   <li>Compute a new target assignment if the group epoch is ahead of the target and the assignment interval has
+ *       passed (records 7, 6).
+ *   <li>Move the member one step towards its target (record 8).
+ * </ol>
  *
- * <p>Records apply as they are written, so each step decides on what the one before has made. The group moves by its members' requests
- * alone: a member that left raises the group epoch, and the next heartbeat makes the new target assignment.
+ * <p>Records are applied as they are written, so each step sees the result of the previous one. Only requests of
+ * members drive these steps: a member that leaves bumps the group epoch, and the next heartbeat computes the new
+ * target.
  */
 record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts topics, Migration migration) {
 
-    /** For members of another broker that recorded none: the default of {@code max.poll.interval.ms}. */
+    /**
+     * Used if another broker stored a member without a rebalance timeout. It is the default of
+     * {@code max.poll.interval.ms}.
+     */
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
 
-    /** So that no group, however large, makes more than 500 heartbeats a second. */
-    private static final int LEAST_MS_PER_MEMBER = 2;
+    /** Limits a rebalancing group of any size to 500 heartbeats per second. */
+    private static final int MIN_INTERVAL_MS_PER_MEMBER = 2;
 
     private static final int SPREAD_STEPS = 64;
 
@@ -48,7 +52,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         return groups.find(groupId, ConsumerGroup.class).orElseThrow();
     }
 
-    /** A static member came back under a new id, which takes all that the old one had. */
+    /** Moves the state of a returning static member to its new member id. */
     ConsumerMember replace(
             ConsumerGroup group, ConsumerMember owner, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
         NavigableSet<PartitionId> target = group.target(owner.memberId());
@@ -62,19 +66,23 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         return Objects.requireNonNull(group.member(memberId));
     }
 
-    /** Whether a heartbeat that says nothing new finds nothing new either. */
-    boolean nothingNew(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
-        return group.seen().has(topics.identity())
+    /**
+     * Returns true if the topics are unchanged and no pattern is due for a refresh, so that an unchanged heartbeat can
+     * skip steps 1 and 2.
+     */
+    boolean isUpToDate(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
+        return group.checkedTopics().has(topics.identity())
                 && (group.regexes().isEmpty()
-                        || !group.seen().regexesDue(topics.identity(), turn.steadyMs(), rules.regexRefreshMs()));
+                        || !group.checkedTopics()
+                                .regexesDue(topics.identity(), turn.steadyMs(), rules.regexRefreshMs()));
     }
 
     /**
-     * ConsumerRebalance 1 and 2.
+     * Adds or updates the member, and bumps the group epoch if needed (steps 1 and 2).
      *
-     * @param before the member as it was; null if it is new, and the group may be, too
-     * @param visible what patterns may match; null for a member that has no say in that
-     * @return whether the member's own subscription changed
+     * @param before the member before this request; null if it is new, in which case the group may be new too
+     * @param visible the topics that patterns may match; null to skip resolving patterns
+     * @return true if the member's own subscription changed
      */
     boolean refresh(
             String groupId,
@@ -98,20 +106,23 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         if (group.epoch() == 0 || changed || resolvedAnew || hash != group.metadataHash()) {
             raiseEpoch(group, hash, turn);
         }
-        group.seen().note(topics.identity());
+        group.checkedTopics().note(topics.identity());
         return changed;
     }
 
-    /** Step 2 alone, for a member that only shows that it lives. */
+    /**
+     * Bumps the group epoch if the subscribed topics changed (step 2). Used for classic heartbeats, which carry no
+     * subscription.
+     */
     void noticeTopics(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
-        if (group.seen().has(topics.identity())) {
+        if (group.checkedTopics().has(topics.identity())) {
             return;
         }
         long hash = topics.hash(group.subscribedTopics());
         if (hash != group.metadataHash()) {
             raiseEpoch(group, hash, turn);
         }
-        group.seen().note(topics.identity());
+        group.checkedTopics().note(topics.identity());
     }
 
     private static void raiseEpoch(ConsumerGroup group, long hash, Turn<GroupAnswer, GroupFollowUp> turn) {
@@ -133,17 +144,18 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * Resolves all patterns if one is new, or if it is time to. As in Kafka, what the principal of this heartbeat may see decides for the
-     * whole group.
+     * Resolves all patterns if one is new or the refresh is due. As in Kafka, the permissions of this heartbeat's
+     * principal apply to the whole group.
      *
-     * @return whether any stands for other topics than before
+     * @return true if a pattern matches different topics than before
      */
     private boolean resolve(ConsumerGroup group, Predicate<String> visible, Turn<GroupAnswer, GroupFollowUp> turn) {
         NavigableSet<String> wanted = group.subscribedRegexes();
         boolean unresolved = !group.regexes().keySet().containsAll(wanted);
-        Seen seen = group.seen();
+        CheckedTopics checkedTopics = group.checkedTopics();
         if (wanted.isEmpty()
-                || !(unresolved || seen.regexesDue(topics.identity(), turn.steadyMs(), rules.regexRefreshMs()))) {
+                || !(unresolved
+                        || checkedTopics.regexesDue(topics.identity(), turn.steadyMs(), rules.regexRefreshMs()))) {
             return false;
         }
         boolean changed = false;
@@ -156,7 +168,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
                 changed = true;
             }
         }
-        seen.noteRegexes(topics.identity(), turn.steadyMs());
+        checkedTopics.noteRegexes(topics.identity(), turn.steadyMs());
         return changed;
     }
 
@@ -190,7 +202,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         turn.followUp(new ConsumerKind.Changed(group.groupId()));
     }
 
-    /** Step 4. */
+    /** Moves the member one step towards its target assignment (step 4). */
     MemberAssignment reconcile(
             ConsumerGroup group,
             String memberId,
@@ -242,8 +254,8 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         raiseEpoch(group, topics.hash(group.subscribedTopics()), turn);
     }
 
-    /** Sets a member's timers as if it had just reported. */
-    void arm(ConsumerGroup group, ConsumerMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
+    /** Starts a member's timers as if it had just sent a heartbeat. */
+    void startTimers(ConsumerGroup group, ConsumerMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
         keepAlive(group, member, turn);
         if (awaitsRevocation(member)) {
             awaitRevocation(group, member, turn);
@@ -255,15 +267,15 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         turn.setTimer(new ConsumerTimer.Session(group.groupId(), member.memberId()), sessionTimeoutMs(group, member));
     }
 
-    /** Its own for a classic member, the group's for one of the consumer protocol. */
+    /** Returns the member's own timeout for a classic member, otherwise the group's. */
     int sessionTimeoutMs(ConsumerGroup group, ConsumerMember member) {
-        ClassicTraits classic = member.subscription().classic();
+        ClassicMetadata classic = member.subscription().classic();
         return classic == null
                 ? rules.sessionTimeoutMs(topics.groupConfigs(group.groupId()))
                 : classic.sessionTimeoutMs();
     }
 
-    /** Whether the revocation timer watches it; classic members have the timers of their own rebalance. */
+    /** Returns true if the member needs a revocation timer. Classic members have the join and sync timers instead. */
     static boolean awaitsRevocation(ConsumerMember member) {
         return member.assignment().state() == MemberState.UNREVOKED_PARTITIONS
                 && member.assignment().memberEpoch() != LEAVE_GROUP_STATIC_MEMBER_EPOCH
@@ -293,10 +305,10 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
      */
     int heartbeatIntervalMs(ConsumerGroup group, String memberId, long nowMs) {
         int normalMs = rules.heartbeatIntervalMs(topics.groupConfigs(group.groupId()));
-        // The system clock may have stepped back since.
+        // The system clock may have stepped back since the target was computed.
         long halfMs = Math.abs(nowMs - group.targetMs()) / 2;
-        long leastMs = Math.max(rules.movingHeartbeatMs(), (long) LEAST_MS_PER_MEMBER * group.size());
-        long soonMs = Math.max(halfMs, leastMs);
+        long minMs = Math.max(rules.movingHeartbeatMs(), (long) MIN_INTERVAL_MS_PER_MEMBER * group.size());
+        long soonMs = Math.max(halfMs, minMs);
         if (soonMs >= normalMs) {
             return normalMs;
         }

@@ -26,16 +26,16 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log says of a consumer group, as Kafka writes it, and back.
+ * Converts the state of a consumer group to and from Kafka's log records.
  *
  * <pre>
- *   3 ConsumerGroupMetadata              group epoch, hash of what is known of its topics
- *   4 ConsumerGroupPartitionMetadata     of brokers before 4.1; only ever taken away here
+ *   3 ConsumerGroupMetadata              group epoch, hash of its topics
+ *   4 ConsumerGroupPartitionMetadata     of brokers before 4.1; only ever deleted here
  *   5 ConsumerGroupMemberMetadata        a member's subscription
  *   6 ConsumerGroupTargetAssignmentMetadata   group epoch that the target was made for
- *   7 ConsumerGroupTargetAssignmentMember     what a member shall hold
- *   8 ConsumerGroupCurrentMemberAssignment    what it holds, its epoch and state
- *  16 ConsumerGroupRegularExpression     which topics a pattern stands for
+ *   7 ConsumerGroupTargetAssignmentMember     a member's target assignment
+ *   8 ConsumerGroupCurrentMemberAssignment    its current assignment, epoch and state
+ *  16 ConsumerGroupRegularExpression     the topics that a pattern matches
  * </pre>
  */
 final class ConsumerRecords {
@@ -76,7 +76,7 @@ final class ConsumerRecords {
     }
 
     private static ConsumerGroupMemberMetadataValue.@Nullable ClassicMemberMetadata classic(
-            @Nullable ClassicTraits traits) {
+            @Nullable ClassicMetadata traits) {
         return traits == null
                 ? null
                 : new ConsumerGroupMemberMetadataValue.ClassicMemberMetadata()
@@ -88,11 +88,11 @@ final class ConsumerRecords {
                                 .toList());
     }
 
-    private static @Nullable ClassicTraits read(
+    private static @Nullable ClassicMetadata read(
             ConsumerGroupMemberMetadataValue.@Nullable ClassicMemberMetadata value) {
         return value == null
                 ? null
-                : new ClassicTraits(
+                : new ClassicMetadata(
                         value.sessionTimeoutMs(),
                         value.supportedProtocols().stream()
                                 .map(protocol -> new ClassicProtocol(protocol.name(), protocol.metadata()))
@@ -179,7 +179,7 @@ final class ConsumerRecords {
         return topics;
     }
 
-    /** Brokers before 4.2 wrote no assignment epochs: then the member's epoch is the best that is known. */
+    /** Brokers before 4.2 wrote no assignment epochs; the member epoch is the fallback. */
     private static NavigableMap<PartitionId, Integer> partitions(
             List<ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions> topics, int memberEpoch) {
         NavigableMap<PartitionId, Integer> held = new TreeMap<>();
@@ -193,7 +193,7 @@ final class ConsumerRecords {
         return held;
     }
 
-    /** In the order in which Kafka takes a member away. */
+    /** Returns the tombstones for a member, in Kafka's order. */
     static List<CoordinatorRecord> memberGone(String groupId, String memberId) {
         return List.of(
                 CoordinatorRecord.tombstone(new ConsumerGroupCurrentMemberAssignmentKey()

@@ -6,15 +6,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator decides about groups of the consumer protocol; Kafka's property names in brackets.
+ * The broker's settings for consumer groups, with Kafka's property names in brackets.
  *
  * @param session after how long a silent member is removed [group.consumer.session.timeout.ms, .min.…, .max.…]
  * @param heartbeat how often members send heartbeats [group.consumer.heartbeat.interval.ms, .min.…, .max.…]
  * @param movingHeartbeatMs the shortest heartbeat interval during a rebalance; see {@link ConsumerRebalance}
  *     [group.consumer.rebalance.heartbeat.interval.ms, which Kafka does not have]
- * @param assignment the least time between two target assignments of a group [group.consumer.assignment.interval.ms, .min.…, .max.…]
+ * @param assignment the minimum time between two target assignments of a group [group.consumer.assignment.interval.ms,
+ *     .min.…, .max.…]
  * @param maxSize members a group may have [group.consumer.max.size]
- * @param regexRefreshMs how often topic patterns are resolved again though no topic changed
+ * @param regexRefreshMs how often topic patterns are resolved again even if no topic changed
  *     [group.consumer.regex.refresh.interval.ms]
  * @param migration which live groups may change their protocol [group.consumer.migration.policy]
  */
@@ -27,7 +28,9 @@ public record ConsumerRules(
         long regexRefreshMs,
         MigrationPolicy migration) {
 
-    /** Kafka's defaults, where it has one; but for the time between assignments, which Kafka needs to spare its coordinators. */
+    /**
+     * Kafka's defaults, except that the assignment interval is 0. Kafka uses it to limit the load on its coordinators.
+     */
     public static final ConsumerRules DEFAULT = new ConsumerRules(
             new Bounded(45_000, 45_000, 60_000),
             new Bounded(5_000, 5_000, 15_000),
@@ -38,29 +41,29 @@ public record ConsumerRules(
             MigrationPolicy.BIDIRECTIONAL);
 
     /**
-     * A time with the bounds that hold for one group's own value of it.
+     * A default value, with the bounds for a group that overrides it.
      *
-     * @param valueMs for groups that have none of their own
+     * @param valueMs the default
      */
     public record Bounded(int valueMs, int minMs, int maxMs) {
 
-        /** The group's own value, brought into the bounds of today: they may have moved since it was set. */
+        /**
+         * Returns the group's override or the default. Clamps the override, because the bounds may have changed since
+         * it was set.
+         */
         public int of(@Nullable String own) {
             return own == null ? valueMs : Math.clamp(Integer.parseInt(own), minMs, maxMs);
         }
     }
 
-    /** @param groupConfigs what was set on the group, by Kafka's names */
     int sessionTimeoutMs(Map<String, String> groupConfigs) {
         return session.of(groupConfigs.get(GroupConfigs.CONSUMER_SESSION_TIMEOUT_MS_CONFIG));
     }
 
-    /** @param groupConfigs what was set on the group, by Kafka's names */
     int heartbeatIntervalMs(Map<String, String> groupConfigs) {
         return heartbeat.of(groupConfigs.get(GroupConfigs.CONSUMER_HEARTBEAT_INTERVAL_MS_CONFIG));
     }
 
-    /** @param groupConfigs what was set on the group, by Kafka's names */
     int assignmentIntervalMs(Map<String, String> groupConfigs) {
         return assignment.of(groupConfigs.get(GroupConfigs.CONSUMER_ASSIGNMENT_INTERVAL_MS_CONFIG));
     }

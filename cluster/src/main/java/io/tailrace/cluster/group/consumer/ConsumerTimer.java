@@ -11,10 +11,10 @@ sealed interface ConsumerTimer extends TimerKey {
 
     String memberId();
 
-    /** A member's session; moved back by each heartbeat. */
+    /** A member's session timeout. Each heartbeat restarts it. */
     record Session(String groupId, String memberId) implements ConsumerTimer {}
 
-    /** How long a member may take to give partitions back; set while it is asked to. */
+    /** A member's rebalance timeout. It runs while the member has partitions to revoke. */
     record Revocation(String groupId, String memberId) implements ConsumerTimer {}
 
     /** How long a classic member may take to join again after REBALANCE_IN_PROGRESS. */

@@ -15,17 +15,17 @@ import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes what classic consumers put into JoinGroup and SyncGroup: Kafka's embedded consumer protocol. It names topics; groups know
- * them by id, so a topic that does not exist is left out.
+ * Reads and writes Kafka's embedded consumer protocol: the payload of a classic consumer's JoinGroup and SyncGroup. It
+ * uses topic names, while groups use topic ids, so topics that do not exist are omitted.
  */
 final class EmbeddedProtocol {
 
     private EmbeddedProtocol() {}
 
     /**
-     * A subscription.
+     * A parsed subscription.
      *
-     * @param owned what the member says that it owns; nothing if it gave all back before it joined, as eager members do
+     * @param owned the partitions that the member reports; empty for eager members, which revoke all before they join
      */
     record Subscribed(NavigableSet<String> topics, @Nullable String rackId, NavigableSet<PartitionId> owned) {}
 
@@ -39,12 +39,12 @@ final class EmbeddedProtocol {
                     .forEach(number -> topics.partition(topic.topic(), number).ifPresent(owned::add)));
             return Optional.of(new Subscribed(new TreeSet<>(read.topics()), read.rackId(), owned));
         } catch (RuntimeException malformed) {
-            // The reader has no one exception for bytes that are too short, too long or no text.
+            // The parser throws different exceptions for truncated, oversized and invalid input.
             return Optional.empty();
         }
     }
 
-    /** Empty if the bytes are not an assignment; no bytes at all assign nothing. */
+    /** Parses an assignment; zero bytes are an empty assignment. Returns empty if the bytes are malformed. */
     static Optional<NavigableSet<PartitionId>> assignment(byte[] bytes, TopicCounts topics) {
         NavigableSet<PartitionId> assigned = new TreeSet<>();
         if (bytes.length == 0) {
@@ -57,7 +57,7 @@ final class EmbeddedProtocol {
                             .ifPresent(assigned::add)));
             return Optional.of(assigned);
         } catch (RuntimeException malformed) {
-            // As above.
+            // The parser throws different exceptions for truncated, oversized and invalid input.
             return Optional.empty();
         }
     }
@@ -72,7 +72,7 @@ final class EmbeddedProtocol {
         return userData != null && userData.hasRemaining();
     }
 
-    /** An assignment in the version of the member's subscription, which was read before. */
+    /** Serializes an assignment in the same version as the member's subscription, which must be valid. */
     static byte[] assignment(Set<PartitionId> partitions, byte[] subscription, TopicCounts topics) {
         List<TopicPartition> named = new ArrayList<>(partitions.size());
         partitions.forEach(partition -> topics.name(partition.topicId())

@@ -12,10 +12,11 @@ import java.util.TreeMap;
 /**
  * The current assignment of a member. Immutable.
  *
- * @param memberEpoch of the member's next heartbeat
- * @param previousEpoch of the one before: accepted too, since the answer may have been lost
- * @param assigned what the member may own, with the member epoch in which it got each (KIP-1251: an older commit is a zombie's)
- * @param revoking partitions that it has to revoke; no other member gets them before
+ * @param memberEpoch the epoch expected in the member's next heartbeat
+ * @param previousEpoch also accepted, because the last response may have been lost
+ * @param assigned the partitions that the member may own, with the member epoch in which it got each (KIP-1251: an
+ *     older commit is a zombie's)
+ * @param revoking partitions that it has to revoke; no other member gets them before it has done so
  */
 record MemberAssignment(
         int memberEpoch,
@@ -24,7 +25,7 @@ record MemberAssignment(
         NavigableMap<PartitionId, Integer> assigned,
         NavigableMap<PartitionId, Integer> revoking) {
 
-    /** Of a member that has just come. */
+    /** The empty assignment of a new member. */
     static final MemberAssignment NOTHING = new MemberAssignment(
             0, -1, MemberState.STABLE, Collections.emptyNavigableMap(), Collections.emptyNavigableMap());
 
@@ -33,7 +34,7 @@ record MemberAssignment(
         revoking = Collections.unmodifiableNavigableMap(new TreeMap<>(revoking));
     }
 
-    /** Of a member that was in this epoch, with these partitions, before its group became a consumer group. */
+    /** Returns a stable assignment for a member of a classic group that is being upgraded. */
     static MemberAssignment settled(int epoch, Set<PartitionId> partitions) {
         NavigableMap<PartitionId, Integer> assigned = new TreeMap<>();
         partitions.forEach(partition -> assigned.put(partition, epoch));
@@ -52,19 +53,24 @@ record MemberAssignment(
         return state == MemberState.STABLE && memberEpoch == targetEpoch;
     }
 
-    /** In this epoch, from which a late heartbeat of the current one is accepted. */
+    /**
+     * Returns the next assignment. The current epoch becomes the previous epoch, which late heartbeats may still use.
+     */
     MemberAssignment moved(
             int epoch, MemberState next, Map<PartitionId, Integer> holds, Map<PartitionId, Integer> revokes) {
         return new MemberAssignment(epoch, memberEpoch, next, new TreeMap<>(holds), new TreeMap<>(revokes));
     }
 
-    /** Of a static member that will be back: what it was giving back is free, the rest waits for it. */
+    /**
+     * Returns the assignment of a static member that has left temporarily. It keeps its partitions, except those being
+     * revoked.
+     */
     MemberAssignment parked() {
         return new MemberAssignment(
                 LEAVE_GROUP_STATIC_MEMBER_EPOCH, previousEpoch, state, assigned, Collections.emptyNavigableMap());
     }
 
-    /** Of the member that takes a parked one's place. */
+    /** Returns the assignment for the member that replaces a parked static member. */
     MemberAssignment taken() {
         return new MemberAssignment(0, 0, state, assigned, revoking);
     }

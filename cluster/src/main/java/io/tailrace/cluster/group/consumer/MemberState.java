@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.consumer;
 
-/** How far a member is on its way to the target assignment. */
+/** The member's progress towards the target assignment. */
 enum MemberState {
-    /** It holds the target of its epoch. */
+    /** The member has the target assignment of its epoch. */
     STABLE(0),
-    /** It has been asked to give partitions back and has not confirmed yet; it stays in its epoch until then. */
+    /** The member must revoke partitions, and stays in its epoch until it confirms that. */
     UNREVOKED_PARTITIONS(1),
-    /** It is in the target's epoch, but others have not let go of all that it shall get. */
+    /** The member has the target epoch, but waits for other members to release some of its partitions. */
     UNRELEASED_PARTITIONS(2),
     /** Written by a later release. */
     UNKNOWN(127);
@@ -18,7 +18,7 @@ enum MemberState {
         this.code = (byte) code;
     }
 
-    /** As in the log. */
+    /** Returns the code in the log record. */
     byte code() {
         return code;
     }

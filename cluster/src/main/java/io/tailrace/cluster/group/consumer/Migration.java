@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Migration {
 
-    /** Assignors of Kafka's consumer. Their assignments are partitions alone. */
+    /** The built-in assignors of Kafka's consumer. Their assignments contain only partitions. */
     private static final Set<String> DEFAULT_ASSIGNORS = Set.of("range", "roundrobin", "sticky", "cooperative-sticky");
 
     private final ConsumerRules rules;
@@ -92,14 +92,17 @@ final class Migration {
         return roster.members().size() + (grows ? 1 : 0) > rules.maxSize() ? members.full() : null;
     }
 
-    /** Kafka's error and message. */
+    /** Uses the same error code and message as Kafka. */
     private static Refusal notUpgradable(Group group, String reason) {
         return new Refusal(
                 Errors.GROUP_ID_NOT_FOUND,
                 "Cannot upgrade classic group " + group.groupId() + " to consumer group because " + reason);
     }
 
-    /** Whether a custom assignor is about to make the first assignments. Only these show whether its members need {@code UserData}. */
+    /**
+     * Returns true if a custom assignor has yet to produce its first assignment. Only that assignment shows whether the
+     * group needs {@code UserData}.
+     */
     private static boolean mayUseUserData(Group group, Roster roster) {
         return !group.stateName().equals(ClassicState.STABLE.kafkaName())
                 && roster.members().stream()
@@ -119,7 +122,7 @@ final class Migration {
         return EmbeddedProtocol.subscription(member.subscription(roster.protocolName()), topics);
     }
 
-    /** Makes a consumer group of a classic one; {@link #upgradeRefusal} had no objection. */
+    /** Converts a classic group into a consumer group. {@link #upgradeRefusal} must have returned null. */
     void upgrade(Group group, Turn<GroupAnswer, GroupFollowUp> turn) {
         String groupId = group.groupId();
         Roster roster = classic.roster(group).orElseThrow();
@@ -147,17 +150,17 @@ final class Migration {
     }
 
     private Subscription subscriptionOf(Roster roster, Roster.Member member) {
-        EmbeddedProtocol.Subscribed said = subscription(roster, member).orElseThrow();
+        EmbeddedProtocol.Subscribed reported = subscription(roster, member).orElseThrow();
         return new Subscription(
                 member.instanceId(),
-                said.rackId(),
+                reported.rackId(),
                 member.clientId(),
                 member.clientHost(),
-                said.topics(),
+                reported.topics(),
                 null,
                 member.rebalanceTimeoutMs(),
                 null,
-                new ClassicTraits(member.sessionTimeoutMs(), member.protocols()));
+                new ClassicMetadata(member.sessionTimeoutMs(), member.protocols()));
     }
 
     /**
@@ -175,10 +178,10 @@ final class Migration {
                     .forEach(held::add);
         }
         for (Roster.Member member : roster.members()) {
-            EmbeddedProtocol.Subscribed said = subscription(roster, member).orElseThrow();
+            EmbeddedProtocol.Subscribed reported = subscription(roster, member).orElseThrow();
             Set<PartitionId> held = Objects.requireNonNull(holdings.get(member.memberId()));
-            said.owned().stream()
-                    .filter(topics.among(said.topics()))
+            reported.owned().stream()
+                    .filter(topics.among(reported.topics()))
                     .filter(taken::add)
                     .forEach(held::add);
         }
@@ -220,7 +223,7 @@ final class Migration {
 
     private Roster.Member classicMember(ConsumerMember member) {
         Subscription subscription = member.subscription();
-        ClassicTraits traits = Objects.requireNonNull(subscription.classic(), "only classic members stay");
+        ClassicMetadata traits = Objects.requireNonNull(subscription.classic(), "only classic members stay");
         Set<PartitionId> held = new TreeSet<>(member.assignment().assigned().keySet());
         held.addAll(member.assignment().revoking().keySet());
         return new Roster.Member(

@@ -20,7 +20,7 @@ public enum MigrationPolicy {
         this.downgrades = downgrades;
     }
 
-    /** By the value of {@code group.consumer.migration.policy}, in any case. */
+    /** Parses the value of {@code group.consumer.migration.policy}, ignoring case. */
     public static MigrationPolicy of(String name) {
         return valueOf(name.toUpperCase(Locale.ROOT));
     }

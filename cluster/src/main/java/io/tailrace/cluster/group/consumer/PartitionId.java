@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
-/** A partition as assignments name it: by topic id, so that a recreated topic is a different one. */
+/** A partition identified by topic id, so that the partitions of a recreated topic are different. */
 public record PartitionId(Uuid topicId, int partition) implements Comparable<PartitionId> {
 
     /** Partition numbers by topic id, as Kafka's messages and records list them. */

@@ -11,10 +11,11 @@ import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Gives each member a run of neighbouring partitions of each topic. Topics with the same subscribers and as many partitions are split alike,
- * so that one member gets the same numbers of all of them and can join what was partitioned alike.
+ * Gives each member a contiguous range of each topic's partitions. Topics with the same subscribers and partition count
+ * are split in the same way, so that a member can join copartitioned topics.
  *
- * <p>Members are ordered by instance id, or member id for want of one: static members keep their ranges when they come back.
+ * <p>Members are ordered by instance id, or by member id if they have none, so that static members keep their ranges
+ * when they return.
  */
 final class RangeAssignor implements Assignor {
 

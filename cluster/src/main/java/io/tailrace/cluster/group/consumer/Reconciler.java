@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one member one step from what it holds towards the target assignment.
+ * Moves one member one step towards the target assignment.
  *
  * <pre>
  *   target != held, something to give back      STABLE, UNRELEASED -> UNREVOKED    same epoch; the rest stays assigned
@@ -19,24 +19,23 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Two guarantees follow. A partition goes to a member only when no other member has it, not even to revoke it, so it never has two
- * owners. And an epoch begins for a member only when it has given back what that epoch does not let it have, so a commit in the current
+ * owners. A member enters an epoch only after it has revoked the partitions that it loses in that epoch, so a commit in the current
  * epoch is always about partitions of its own.
  *
- * <p><b>When to believe a member that it owns less than it was given.</b> Only when it has heard what it is to give back, and says that it owns
- * the rest. The Java consumer takes an assignment over in steps: it waits for the names of topics that it does not know, and for its
+ * <p><b>A report of fewer partitions than assigned</b> is trusted only if the member has received the revocation, and reports all the rest. The Java consumer takes an assignment over in steps: it waits for the names of topics that it does not know, and for its
  * application. In that time it may report that it owns nothing, as an acknowledgement of the part that it could take over or because its last
- * heartbeat failed, and yet take the whole over a moment later, while our answer is on its way that others get some of it. Kafka believes such
+ * heartbeat failed, and still take over the whole assignment a moment later, while the response that reassigns some of it is in flight. Kafka believes such
  * a report at once, and then two members read the same partitions for a while. A member that joins is believed: it has given up everything.
  */
 final class Reconciler {
 
     /**
-     * What a member is to be brought to.
+     * The target that a member converges on.
      *
-     * @param epoch of the target assignment
-     * @param partitions of the target, of subscribed topics only: the target may be older than the subscription
-     * @param subscribed whether the member subscribes to the partition's topic, and that exists
-     * @param heldByOthers whether another member holds a partition
+     * @param epoch the epoch of the target assignment
+     * @param partitions the target, restricted to subscribed topics, because it may be older than the subscription
+     * @param subscribed tests whether a partition exists and the member subscribes to its topic
+     * @param heldByOthers tests whether another member holds a partition
      */
     record Goal(
             int epoch,
@@ -45,10 +44,10 @@ final class Reconciler {
             Predicate<PartitionId> heldByOthers) {}
 
     /**
-     * What a member says of itself.
+     * The state that a member reports in its heartbeat.
      *
-     * @param owned the partitions that it owns; null if it says nothing, so that it is taken to own what it was given
-     * @param joins whether it joins, and so cannot still hold its earlier assignment
+     * @param owned its partitions; null if it sent none, in which case it is assumed to own its assignment
+     * @param joins true if it joins, and so cannot still hold its earlier assignment
      */
     record Report(@Nullable Set<PartitionId> owned, boolean joins) {
 
@@ -69,9 +68,9 @@ final class Reconciler {
     private Reconciler() {}
 
     /**
-     * The next step.
+     * Computes the member's next assignment.
      *
-     * @param subscriptionChanged whether topics that it no longer subscribes to go though the target did not change
+     * @param subscriptionChanged true to revoke unsubscribed topics even if the target has not changed
      * @return the same object if there is nothing to do yet
      */
     static MemberAssignment step(MemberAssignment now, Goal goal, Report report, boolean subscriptionChanged) {
@@ -133,7 +132,9 @@ final class Reconciler {
                 : now.moved(now.memberEpoch(), now.state(), kept, new TreeMap<>());
     }
 
-    /** A member that waits without news must not write a record with each heartbeat, nor forget its previous epoch. */
+    /**
+     * Returns {@code now} if nothing changed, so that a waiting member writes no record and keeps its previous epoch.
+     */
     private static MemberAssignment unlessSame(MemberAssignment now, MemberAssignment next) {
         boolean same = now.memberEpoch() == next.memberEpoch()
                 && now.state() == next.state()

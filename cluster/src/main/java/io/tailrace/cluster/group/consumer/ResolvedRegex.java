@@ -4,9 +4,8 @@ package io.tailrace.cluster.group.consumer;
 import java.util.NavigableSet;
 
 /**
- * Which topics a pattern stands for.
+ * The topics that a pattern matches.
  *
- * @param version of the cluster image that it was resolved against
- * @param resolvedMs when
+ * @param version the version of the cluster image that it was resolved against
  */
 record ResolvedRegex(NavigableSet<String> topics, long version, long resolvedMs) {}

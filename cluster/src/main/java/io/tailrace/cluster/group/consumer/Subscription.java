@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param instanceId of a static member, else null
  * @param topicRegex in RE2 syntax; null or empty without one
- * @param rebalanceTimeoutMs how long it may take to give partitions back; -1 in what another broker wrote without one
- * @param serverAssignor that it votes for, or null
+ * @param rebalanceTimeoutMs how long it may take to give partitions back; -1 if another broker stored none
+ * @param serverAssignor the assignor that it votes for, or null
  * @param classic of a member that speaks the classic protocol, else null
  */
 public record Subscription(
@@ -29,9 +29,9 @@ public record Subscription(
         @Nullable String topicRegex,
         int rebalanceTimeoutMs,
         @Nullable String serverAssignor,
-        @Nullable ClassicTraits classic) {
+        @Nullable ClassicMetadata classic) {
 
-    /** Of a member that has said nothing yet. */
+    /** The subscription of a new member before its first request is applied. */
     static final Subscription NONE =
             new Subscription(null, null, "", "", Collections.emptyNavigableSet(), null, -1, null, null);
 
@@ -68,17 +68,17 @@ public record Subscription(
     }
 
     /** This subscription with the fields of a JoinGroup. Classic clients match patterns themselves, and name topics. */
-    Subscription joined(JoinGroupRequestData join, Client client, EmbeddedProtocol.Subscribed said) {
+    Subscription joined(JoinGroupRequestData join, Client client, EmbeddedProtocol.Subscribed reported) {
         return new Subscription(
                 join.groupInstanceId(),
-                orElse(said.rackId(), rackId),
+                orElse(reported.rackId(), rackId),
                 client.id(),
                 client.host(),
-                said.topics(),
+                reported.topics(),
                 null,
                 join.rebalanceTimeoutMs(),
                 null,
-                new ClassicTraits(join.sessionTimeoutMs(), ClassicProtocol.of(join)));
+                new ClassicMetadata(join.sessionTimeoutMs(), ClassicProtocol.of(join)));
     }
 
     /** Whether a heartbeat changes no field. Allocates nothing. */
@@ -98,7 +98,7 @@ public record Subscription(
         return Objects.equals(topicRegex, other.topicRegex);
     }
 
-    private static @Nullable String orElse(@Nullable String said, @Nullable String known) {
-        return said == null ? known : said;
+    private static @Nullable String orElse(@Nullable String reported, @Nullable String known) {
+        return reported == null ? known : reported;
     }
 }

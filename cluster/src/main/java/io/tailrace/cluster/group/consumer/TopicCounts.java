@@ -17,12 +17,14 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
-/** The cluster's topics, as far as groups care for them: which exist, and how many partitions they have. */
+/** A view of the cluster image for groups: which topics exist, and how many partitions they have. */
 public final class TopicCounts {
 
     private final Supplier<ClusterImage> image;
 
-    /** @param image the newest that this node knows; read when requests are decided, never when records are applied */
+    /**
+     * @param image supplies the latest image; read when requests are handled, never when records are applied
+     */
     public TopicCounts(Supplier<ClusterImage> image) {
         this.image = image;
     }
@@ -31,7 +33,10 @@ public final class TopicCounts {
         return image.get().version();
     }
 
-    /** What to compare by identity: the same object as long as no topic came, went or grew. Leaders and replicas may change meanwhile. */
+    /**
+     * Returns a token that stays the same object until a topic is created, deleted or expanded. Changes of leaders and
+     * replicas do not affect it.
+     */
     public Object identity() {
         return image.get().topicNames();
     }
@@ -40,7 +45,7 @@ public final class TopicCounts {
         return image.get().groupConfigs().getOrDefault(groupId, Map.of());
     }
 
-    /** Partition counts by topic id of those of the names that exist, sorted. */
+    /** Returns the partition counts of the named topics, sorted by topic id. Unknown names are skipped. */
     public NavigableMap<Uuid, Integer> counts(NavigableSet<String> names) {
         NavigableMap<Uuid, Integer> counts = new TreeMap<>();
         for (String name : names) {
@@ -76,7 +81,7 @@ public final class TopicCounts {
         return z ^ (z >>> 31);
     }
 
-    /** By id; what a commit names by name alone is looked up. */
+    /** Uses the given topic id, or looks it up by name if the commit has none. */
     Optional<PartitionId> partition(TopicPartition partition, Uuid topicId) {
         if (!topicId.equals(Uuid.ZERO_UUID)) {
             return Optional.of(new PartitionId(topicId, partition.partition()));
@@ -84,7 +89,7 @@ public final class TopicCounts {
         return image.get().topic(partition.topic()).map(topic -> new PartitionId(topic.id(), partition.partition()));
     }
 
-    /** By the name of its topic; empty if there is none. */
+    /** Looks the topic up by name; returns empty if it does not exist. */
     Optional<PartitionId> partition(String topic, int number) {
         return image.get().topic(topic).map(known -> new PartitionId(known.id(), number));
     }

@@ -27,7 +27,7 @@ import org.apache.kafka.common.Uuid;
  */
 final class UniformAssignor implements Assignor {
 
-    /** Equals stay in the order of their ids. */
+    /** Orders members by their next heartbeat. The sort is stable, so ties stay ordered by member id. */
     private static final Comparator<Candidate> SOONEST = Comparator.comparingLong(Candidate::nextReportMs);
 
     @Override

@@ -16,12 +16,14 @@ final class ShareAssignor {
 
     static final String NAME = "simple";
 
-    private static final int READERS_AT_LEAST = 2;
+    private static final int MIN_READERS = 2;
 
-    /** @param topics that exist and that it subscribes to */
+    /**
+     * @param topics the existing topics that the member subscribes to
+     */
     record Candidate(String memberId, NavigableSet<Uuid> topics, NavigableSet<PartitionId> current) {}
 
-    /** A member, and what it is to read. */
+    /** A member and its new assignment. */
     private record Reader(Candidate member, NavigableSet<PartitionId> partitions) {
         boolean wants(PartitionId partition) {
             return member.topics().contains(partition.topicId());
@@ -44,7 +46,7 @@ final class ShareAssignor {
                             .thenComparing(reader -> !reader.member().current().contains(partition))
                             .thenComparing(reader -> reader.member().memberId()))
                     .toList();
-            int wanted = Math.max(READERS_AT_LEAST, Math.ceilDiv(able.size(), partitions.size()));
+            int wanted = Math.max(MIN_READERS, Math.ceilDiv(able.size(), partitions.size()));
             List<Reader> chosen = able.subList(0, Math.min(wanted, able.size()));
             chosen.forEach(reader -> reader.partitions().add(partition));
             counts.put(partition, chosen.size());

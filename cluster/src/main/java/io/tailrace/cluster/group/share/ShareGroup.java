@@ -18,21 +18,21 @@ import java.util.TreeSet;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One share group as the log has it. It commits no offsets. */
+/** The replicated state of one share group. Share groups commit no offsets. */
 final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId>> {
 
     /** The start of 2020, in seconds since 1970. */
-    private static final long STATE_EPOCHS_BEGIN = 1_577_836_800L;
+    private static final long STATE_EPOCH_ORIGIN_S = 1_577_836_800L;
 
-    /** The time that a node has to prepare partitions. */
+    /** The time that a node has to initialize the state of new partitions. */
     private static final long PREPARATION_MS = 30_000;
 
     private final JournaledCell<SharedTopics> topics;
 
-    /** Until then no other node is asked to prepare partitions; soft, by the steady clock. */
+    /** No other node is asked to prepare partitions before this monotonic time. Not replicated. */
     private long preparingUntilMs;
 
-    /** Soft. */
+    /** The last state epoch handed out. Not replicated. */
     private int stateEpoch;
 
     ShareGroup(String groupId, ShareKind kind, UndoJournal journal) {
@@ -40,7 +40,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         this.topics = new JournaledCell<>(journal, SharedTopics.NONE);
     }
 
-    // Changed by records alone.
+    // Mutators, called only when a record is applied.
 
     void setTopics(SharedTopics next) {
         topics.set(next);
@@ -50,7 +50,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         put(memberOrUnknown(said.memberId()).subscribed(said));
     }
 
-    void setTold(String memberId, int memberEpoch, int formerEpoch, NavigableSet<PartitionId> partitions) {
+    void setAssignment(String memberId, int memberEpoch, int formerEpoch, NavigableSet<PartitionId> partitions) {
         put(memberOrUnknown(memberId).withAssignment(memberEpoch, formerEpoch, partitions));
     }
 
@@ -63,9 +63,9 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         return known == null ? ShareMember.unknown(memberId) : known;
     }
 
-    // Soft.
+    // State that is not replicated.
 
-    /** Whether the node that asks is to prepare partitions. */
+    /** Returns true if the caller should prepare the partitions, and false if a preparation is already running. */
     boolean beginPreparation(long steadyMs) {
         if (steadyMs < preparingUntilMs) {
             return false;
@@ -79,7 +79,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
      * was deleted.
      */
     int nextStateEpoch(long nowMs) {
-        stateEpoch = (int) Math.max(stateEpoch + 1, nowMs / 1_000 - STATE_EPOCHS_BEGIN);
+        stateEpoch = (int) Math.max(stateEpoch + 1, nowMs / 1_000 - STATE_EPOCH_ORIGIN_S);
         return stateEpoch;
     }
 
@@ -87,7 +87,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         preparingUntilMs = 0;
     }
 
-    // Read by decisions.
+    // Accessors.
 
     SharedTopics topics() {
         return topics.get();
@@ -99,7 +99,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         return names;
     }
 
-    // As offsets and administration see it.
+    // Methods for offset and admin requests.
 
     @Override
     public GroupType type() {
@@ -111,7 +111,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         return isEmpty() ? "Empty" : "Stable";
     }
 
-    /** Its positions are kept elsewhere, and would be lost with it. */
+    /** The share coordinator stores the group's positions, and they would be lost if the group expired. */
     @Override
     public boolean outlivesItsOffsets() {
         return true;
@@ -127,7 +127,7 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
         return false;
     }
 
-    /** As of a group that is not there: it has committed nothing. */
+    /** A share group has no committed offsets, so the fetch succeeds as it does for an unknown group. */
     @Override
     public Errors acceptFetch(OffsetRequest.Fetch fetch) {
         return Errors.NONE;

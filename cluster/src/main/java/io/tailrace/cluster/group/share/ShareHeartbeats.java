@@ -33,22 +33,22 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a share group moves: by the heartbeats of its members.
+ * Handles the heartbeats of share groups, in these steps:
  *
- * <pre>
- *   1 the member is added or changed                                      record 10
- *   2 new partitions are to be prepared                                   record 15
- *   3 members, subscriptions or partitions changed: next group epoch      record 11
- *   4 the group epoch is ahead of the target's: assign anew               records 13, 12
- *   5 the member gets its assignment                                      record 14
- * </pre>
+ * <ol>
+ *   <li>Add or update the member (record 10).
+ *   <li>Mark new partitions for preparation (record 15).
+ *   <li>Bump the group epoch if members, subscriptions or partitions changed (record 11).
+ *   <li>Compute a new target assignment if the group epoch is ahead of it (records 13, 12).
+ *   <li>Give the member its assignment (record 14).
+ * </ol>
  *
- * <p>Members give nothing back before another has it: a partition may have several readers.
+ * <p>There is no revocation step, because a partition may have several readers.
  */
 record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, MemberChecks members) {
 
-    /** Where a group begins in a partition that its topic did not have before: at the very first record. */
-    private static final long FROM_THE_FIRST = 0;
+    /** A partition that was added to an already subscribed topic is read from its first record. */
+    private static final long FIRST_OFFSET = 0;
 
     private static final long UNDECIDED = -1;
 
@@ -105,7 +105,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
             @Nullable ShareMember before,
             Turn<GroupAnswer, GroupFollowUp> turn) {
         String groupId = beat.groupId();
-        ShareMember next = (before == null ? ShareMember.unknown(beat.memberId()) : before).saying(beat, client);
+        ShareMember next = (before == null ? ShareMember.unknown(beat.memberId()) : before).updated(beat, client);
         if (!next.equals(before)) {
             turn.persist(ShareRecords.member(groupId, next));
         }
@@ -118,7 +118,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         retarget(group, turn);
         ShareMember assignedMember = assignmentFor(group, beat.memberId(), turn);
         keepAlive(group, beat.memberId(), turn);
-        boolean news = joins(beat)
+        boolean sendAssignment = joins(beat)
                 || beat.subscribedTopicNames() != null
                 || beat.memberEpoch() != assignedMember.memberEpoch()
                 || (before != null && !before.assigned().equals(assignedMember.assigned()));
@@ -127,7 +127,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
                         .setMemberId(beat.memberId())
                         .setMemberEpoch(assignedMember.memberEpoch())
                         .setHeartbeatIntervalMs(rules.heartbeatIntervalMs(topics.groupConfigs(groupId)))
-                        .setAssignment(news ? assignment(assignedMember.assigned()) : null),
+                        .setAssignment(sendAssignment ? assignment(assignedMember.assigned()) : null),
                 toPrepare);
     }
 
@@ -147,7 +147,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         SharedTopics known = group.topics();
         Map<PartitionId, Long> starts = new TreeMap<>();
         topics.counts(group.subscribedTopics()).forEach((topicId, count) -> {
-            long start = known.knows(topicId) ? FROM_THE_FIRST : UNDECIDED;
+            long start = known.knows(topicId) ? FIRST_OFFSET : UNDECIDED;
             for (int partition = 0; partition < count; partition++) {
                 PartitionId id = new PartitionId(topicId, partition);
                 if (!known.prepared().contains(id)) {
@@ -168,7 +168,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
         return topics.name(topicId).orElse("");
     }
 
-    /** Partitions are prepared, or could not be. */
+    /** Ends a preparation, and makes the partitions that succeeded assignable. */
     Errors prepared(ShareRequest.Prepared done, Turn<GroupAnswer, GroupFollowUp> turn) {
         ShareGroup group = groups.find(done.groupId(), ShareGroup.class).orElse(null);
         if (group == null) {
@@ -223,7 +223,7 @@ record ShareHeartbeats(ShareRules rules, GroupTable groups, TopicCounts topics, 
                 rules.sessionTimeoutMs(topics.groupConfigs(group.groupId())));
     }
 
-    /** The others learn of it by the next group epoch. */
+    /** Removes a member and bumps the group epoch, so that the other members get new assignments. */
     void remove(ShareGroup group, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (group.member(memberId) != null) {
             ShareRecords.memberGone(group.groupId(), memberId).forEach(turn::persist);

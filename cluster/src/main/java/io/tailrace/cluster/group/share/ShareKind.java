@@ -44,10 +44,13 @@ import org.apache.kafka.coordinator.group.generated.ShareGroupTargetAssignmentMe
 import org.apache.kafka.coordinator.group.generated.ShareGroupTargetAssignmentMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ShareGroupTargetAssignmentMetadataValue;
 
-/** Share groups (KIP-932): takes their records in, hands heartbeats on to {@link ShareHeartbeats}, and answers administrators. */
+/**
+ * Share groups (KIP-932). Applies their records, passes heartbeats to {@link ShareHeartbeats}, and handles admin
+ * requests.
+ */
 public final class ShareKind extends ModernKind<ShareGroup> {
 
-    /** A member's session; moved back by each heartbeat. */
+    /** A member's session timeout. Each heartbeat restarts it. */
     record Session(String groupId, String memberId) implements TimerKey {}
 
     private final TopicCounts topics;
@@ -133,7 +136,7 @@ public final class ShareKind extends ModernKind<ShareGroup> {
         if (existing != null && !existing.isEmpty()) {
             return new ShareRequest.Reset(Errors.NON_EMPTY_GROUP, "The group has members.", 0);
         }
-        if (existing == null && move.founds()) {
+        if (existing == null && move.createsGroup()) {
             turn.persist(ShareRecords.epoch(move.groupId(), 1, 0));
         }
         int stateEpoch = find(move.groupId())
@@ -197,12 +200,12 @@ public final class ShareKind extends ModernKind<ShareGroup> {
             case ShareGroupTargetAssignmentMemberValue value ->
                 group.setTarget(((ShareGroupTargetAssignmentMemberKey) recordKey).memberId(), ShareRecords.read(value));
             case ShareGroupCurrentMemberAssignmentValue value ->
-                group.setTold(
+                group.setAssignment(
                         ((ShareGroupCurrentMemberAssignmentKey) recordKey).memberId(),
                         value.memberEpoch(),
                         value.previousMemberEpoch(),
                         ShareRecords.read(value));
-            default -> throw new IllegalArgumentException("no record of share groups: " + recordValue.getClass());
+            default -> throw new IllegalArgumentException("not a record of a share group: " + recordValue.getClass());
         }
     }
 
@@ -214,7 +217,7 @@ public final class ShareKind extends ModernKind<ShareGroup> {
             case ShareGroupMemberMetadataKey key -> group.removeMember(key.memberId());
             case ShareGroupTargetAssignmentMemberKey key -> group.setTarget(key.memberId(), null);
             case ShareGroupStatePartitionMetadataKey key -> group.setTopics(SharedTopics.NONE);
-            default -> {} // a member's assignment goes with the member
+            default -> {} // the assignment is removed with the member
         }
     }
 

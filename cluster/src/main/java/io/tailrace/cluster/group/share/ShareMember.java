@@ -11,7 +11,7 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a share group as the log has it. Immutable.
+ * The replicated state of a member of a share group. Immutable.
  *
  * @param assigned the partitions that the member reads
  */
@@ -36,8 +36,8 @@ record ShareMember(
                 memberId, null, "", "", Collections.emptyNavigableSet(), 0, 0, Collections.emptyNavigableSet());
     }
 
-    /** The member with what a heartbeat says of it. */
-    ShareMember saying(ShareGroupHeartbeatRequestData beat, Client client) {
+    /** Returns this member with the changes of a heartbeat. */
+    ShareMember updated(ShareGroupHeartbeatRequestData beat, Client client) {
         return new ShareMember(
                 memberId,
                 beat.rackId() == null ? rackId : beat.rackId(),
@@ -55,13 +55,13 @@ record ShareMember(
     }
 
     /** The member with a subscription from the log. */
-    ShareMember subscribed(ShareMember said) {
+    ShareMember subscribed(ShareMember stored) {
         return new ShareMember(
                 memberId,
-                said.rackId,
-                said.clientId,
-                said.clientHost,
-                said.topicNames,
+                stored.rackId,
+                stored.clientId,
+                stored.clientHost,
+                stored.topicNames,
                 memberEpoch,
                 previousEpoch,
                 assigned);

@@ -88,7 +88,6 @@ final class ShareRecords {
                 ShareGroupTargetAssignmentMemberValue.TopicPartition::partitions);
     }
 
-    /** The current assignment of a member. */
     static CoordinatorRecord currentAssignment(
             String groupId, String memberId, int epoch, int formerEpoch, Collection<PartitionId> partitions) {
         ShareGroupCurrentMemberAssignmentValue value = new ShareGroupCurrentMemberAssignmentValue()
@@ -109,7 +108,9 @@ final class ShareRecords {
                 ShareGroupCurrentMemberAssignmentValue.TopicPartitions::partitions);
     }
 
-    /** @param names of topics by id; one that is no more is left out */
+    /**
+     * @param names looks up a topic's name; deleted topics are omitted
+     */
     static CoordinatorRecord topics(String groupId, SharedTopics topics, Function<Uuid, String> names) {
         return CoordinatorRecord.of(
                 new ShareGroupStatePartitionMetadataKey().setGroupId(groupId),

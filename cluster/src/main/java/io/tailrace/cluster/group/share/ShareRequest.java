@@ -22,10 +22,9 @@ public sealed interface ShareRequest extends GroupRequest {
     record HeartbeatAnswer(ShareGroupHeartbeatResponseData response, Preparation toPrepare) implements GroupAnswer {}
 
     /**
-     * Partitions whose state is to be initialised with the share coordinator.
+     * Partitions whose state must be initialized at the share coordinator.
      *
-     * @param stateEpoch to do it with
-     * @param starts by partition, where the group begins; -1 to decide that when it first reads
+     * @param starts the start offset by partition; -1 if it is decided at the first fetch
      */
     record Preparation(int stateEpoch, Map<PartitionId, Long> starts) {
         public static final Preparation NONE = new Preparation(0, Map.of());
@@ -36,9 +35,9 @@ public sealed interface ShareRequest extends GroupRequest {
     }
 
     /**
-     * Members may read these partitions. Answered with {@link Done}.
+     * Reports that the state of these partitions is initialized, so they can be assigned. Answered with {@link Done}.
      *
-     * @param partitions none if that failed; the next heartbeat returns them again
+     * @param partitions omits those that failed; the next heartbeat returns them again
      */
     record Prepared(String groupId, Set<PartitionId> partitions) implements ShareRequest {}
 
@@ -48,25 +47,29 @@ public sealed interface ShareRequest extends GroupRequest {
     record Partitions(Set<PartitionId> prepared) implements GroupAnswer {}
 
     /**
-     * An administrator is about to move the group: to initialise partitions, and to say so by {@link Prepared}. Only a group without members takes that.
-     * Answered with {@link Reset}.
+     * The first step of AlterShareGroupOffsets, which requires an empty group. The handler then initializes the
+     * partitions and sends {@link Prepared}. Answered with {@link Reset}.
      *
-     * @param founds whether to create the group if it is not there: only if there is a partition to move
+     * @param createsGroup true to create a missing group; false if the request has no valid partition
      */
-    record Move(String groupId, boolean founds) implements ShareRequest {
+    record Move(String groupId, boolean createsGroup) implements ShareRequest {
         @Override
         public boolean joins() {
-            return founds;
+            return createsGroup;
         }
     }
 
-    /** @param stateEpoch to initialise the partitions with, if there is no error */
+    /**
+     * @param stateEpoch the epoch for initializing the partitions; valid only without an error
+     */
     record Reset(Errors error, @Nullable String message, int stateEpoch) implements GroupAnswer {}
 
-    /** The group forgets that it has read these topics. Only a group without members takes that. Answered with {@link Forgotten}. */
+    /** Removes these topics from the state of a group, which must be empty. Answered with {@link Forgotten}. */
     record Forget(String groupId, Set<Uuid> topics) implements ShareRequest {}
 
-    /** @param partitions whose state is to be deleted with the share coordinator */
+    /**
+     * @param partitions the partitions whose state the handler must delete at the share coordinator
+     */
     record Forgotten(Errors error, @Nullable String message, Set<PartitionId> partitions) implements GroupAnswer {}
 
     record Done(Errors error) implements GroupAnswer {}

@@ -7,15 +7,17 @@ import io.tailrace.cluster.share.ShareLimits;
 import java.util.Map;
 
 /**
- * What an operator decides about share groups; Kafka's property names in brackets.
+ * The broker's settings for share groups, with Kafka's property names in brackets.
  *
  * @param session after how long a silent member is removed [group.share.session.timeout.ms, .min.…, .max.…]
  * @param heartbeat how often members send heartbeats [group.share.heartbeat.interval.ms, .min.…, .max.…]
- * @param assignment the least time between two assignments of a group [group.share.assignment.interval.ms, .min.…, .max.…]
+ * @param assignment the minimum time between two assignments of a group [group.share.assignment.interval.ms, .min.…,
+ *     .max.…]
  * @param maxSize members that a group may have [group.share.max.size]
  * @param lock how long a record is locked [group.share.record.lock.duration.ms, .min.…, .max.…]
  * @param deliveries how often a record is delivered [group.share.delivery.count.limit, .min.…, .max.…]
- * @param locks how many records of a partition are locked at most [group.share.partition.max.record.locks, .min.…, .max.…]
+ * @param locks how many records of a partition are locked at most [group.share.partition.max.record.locks, .min.…,
+ *     .max.…]
  */
 public record ShareRules(
         Bounded session,
@@ -26,9 +28,11 @@ public record ShareRules(
         Bounded deliveries,
         Bounded locks) {
 
-    private static final int LONGEST_PAUSE_MS = 60_000;
+    private static final int DEFAULT_MAX_BACKOFF_MS = 60_000;
 
-    /** Kafka's defaults, but for the time between assignments, which Kafka needs to spare its coordinators. */
+    /**
+     * Kafka's defaults, except that the assignment interval is 0. Kafka uses it to limit the load on its coordinators.
+     */
     public static final ShareRules DEFAULT = new ShareRules(
             new Bounded(45_000, 45_000, 60_000),
             new Bounded(5_000, 5_000, 15_000),
@@ -38,29 +42,30 @@ public record ShareRules(
             new Bounded(5, 2, 10),
             new Bounded(2_000, 100, 4_000));
 
-    /** @param groupConfigs what was set on the group, by Kafka's names */
     int sessionTimeoutMs(Map<String, String> groupConfigs) {
         return session.of(groupConfigs.get(GroupConfigs.SHARE_SESSION_TIMEOUT_MS_CONFIG));
     }
 
-    /** @param groupConfigs what was set on the group, by Kafka's names */
     int heartbeatIntervalMs(Map<String, String> groupConfigs) {
         return heartbeat.of(groupConfigs.get(GroupConfigs.SHARE_HEARTBEAT_INTERVAL_MS_CONFIG));
     }
 
-    /** @param groupConfigs what was set on the group, by Kafka's names */
     int assignmentIntervalMs(Map<String, String> groupConfigs) {
         return assignment.of(groupConfigs.get(GroupConfigs.SHARE_ASSIGNMENT_INTERVAL_MS_CONFIG));
     }
 
-    /** Without a word on dead letters. @param groupConfigs what was set on the group, by Kafka's names */
+    /**
+     * Returns the group's limits, with dead letters disabled.
+     *
+     * @param groupConfigs the group's own settings, by Kafka's names
+     */
     public ShareLimits limits(Map<String, String> groupConfigs) {
         return new ShareLimits(
                 lock.of(groupConfigs.get(GroupConfigs.SHARE_RECORD_LOCK_DURATION_MS_CONFIG)),
                 deliveries.of(groupConfigs.get(GroupConfigs.SHARE_DELIVERY_COUNT_LIMIT_CONFIG)),
                 locks.of(groupConfigs.get(GroupConfigs.SHARE_PARTITION_MAX_RECORD_LOCKS_CONFIG)),
                 number(groupConfigs, GroupConfigs.SHARE_RETRY_BACKOFF_MS_CONFIG, 0),
-                number(groupConfigs, GroupConfigs.SHARE_RETRY_BACKOFF_MAX_MS_CONFIG, LONGEST_PAUSE_MS),
+                number(groupConfigs, GroupConfigs.SHARE_RETRY_BACKOFF_MAX_MS_CONFIG, DEFAULT_MAX_BACKOFF_MS),
                 false);
     }
 

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Which partitions a share group has a state in. Members read those that are prepared; of the others the share coordinator may know already, or
- * not yet. Never changed once made.
+ * The partitions for which a share group has state. Only prepared partitions are assigned. The share coordinator may or
+ * may not know the others yet. Immutable.
  */
 record SharedTopics(NavigableSet<PartitionId> preparing, NavigableSet<PartitionId> prepared) {
 

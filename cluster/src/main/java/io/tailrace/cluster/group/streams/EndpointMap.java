@@ -2,7 +2,7 @@
 package io.tailrace.cluster.group.streams;
 
 import io.tailrace.cluster.group.consumer.TopicCounts;
-import io.tailrace.cluster.group.streams.MemberTraits.Endpoint;
+import io.tailrace.cluster.group.streams.MemberMetadata.Endpoint;
 import io.tailrace.cluster.group.streams.StreamsSoftState.Endpoints;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.EndpointToPartitions;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.TopicPartition;
 
-/** Which instance has which part of the state of an application: for interactive queries between instances. */
+/** Maps the endpoint of each application instance to the partitions that it hosts, for interactive queries. */
 record EndpointMap(TopicCounts topics) {
 
     private static final Endpoints NOBODY = new Endpoints(0, List.of());

@@ -2,8 +2,9 @@
 package io.tailrace.cluster.group.streams;
 
 /**
- * A task that a member may have.
+ * A task assigned to a member.
  *
- * @param since the member epoch in which it got the task in this role: an older commit is that of a former owner
+ * @param since the member epoch in which the member got the task in this role; a commit with an older epoch is from a
+ *     former owner
  */
 record Grant(TaskRole role, int since) {}

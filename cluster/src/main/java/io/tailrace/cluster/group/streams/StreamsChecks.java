@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 /** The reasons to reject a heartbeat, beside those that {@link MemberChecks} has for all kinds of groups. */
 record StreamsChecks(MemberChecks members) {
 
-    /** What is wrong with the request by itself. */
+    /** Validates the request's fields, without looking at the group. */
     static @Nullable Refusal malformed(Heartbeat beat) {
         if (beat.hasInvalidTasks()) {
             return MemberChecks.invalid(
-                    "ActiveTasks, StandbyTasks and WarmupTasks are sent together or not at all, and name a task once.");
+                    "ActiveTasks, StandbyTasks and WarmupTasks are sent together or not at all, and must not repeat a task.");
         }
         Refusal malformed = MemberChecks.malformed(
                 beat.groupId(),
@@ -58,24 +58,24 @@ record StreamsChecks(MemberChecks members) {
         Set<String> ids = new HashSet<>();
         for (Subtopology subtopology : topology.subtopologies()) {
             if (!ids.add(subtopology.id())) {
-                return badTopology("Subtopology " + subtopology.id() + " is there twice.");
+                return badTopology("Subtopology " + subtopology.id() + " is defined twice.");
             }
             if (!subtopology.sourcePatterns().isEmpty()) {
                 return MemberChecks.invalid("Regular expressions for source topics are not supported. Subtopology "
                         + subtopology.id() + " has " + subtopology.sourcePatterns() + ".");
             }
             if (subtopology.changelogs().stream().anyMatch(topic -> topic.partitions() != 0)) {
-                return badTopology("The broker works out how many partitions a changelog topic has; subtopology "
-                        + subtopology.id() + " must not say.");
+                return badTopology("The broker derives the partition count of changelog topics; subtopology "
+                        + subtopology.id() + " must not set it.");
             }
             if (!subtopology.copartitioned().stream().allMatch(together -> isWithin(subtopology, together))) {
-                return badTopology("Subtopology " + subtopology.id()
-                        + " names topics by numbers that it does not have, in its copartition groups.");
+                return badTopology(
+                        "Subtopology " + subtopology.id() + " has a copartition group with an invalid topic index.");
             }
         }
         Optional<String> internal =
                 topology.topics().stream().filter(Topic::isInternal).findFirst();
-        return internal.map(topic -> badTopology("Topic " + topic + " is the broker's own."))
+        return internal.map(topic -> badTopology("Topic " + topic + " is an internal topic of the broker."))
                 .orElse(null);
     }
 
@@ -95,7 +95,7 @@ record StreamsChecks(MemberChecks members) {
         return new Refusal(Errors.STREAMS_INVALID_TOPOLOGY, message);
     }
 
-    /** Checks a heartbeat of a member that does not leave against the group. */
+    /** Validates a heartbeat against the group. Not used for members that leave. */
     @Nullable
     Refusal refusal(Heartbeat beat, @Nullable Group existing) {
         if (!(existing instanceof StreamsGroup group)) {
@@ -119,7 +119,7 @@ record StreamsChecks(MemberChecks members) {
         return beat.instanceId() != null && group.staticMember(beat.instanceId()) != null;
     }
 
-    /** A group without members takes any topology; one with members keeps theirs. */
+    /** Rejects a changed topology while other members run the current one. */
     private static @Nullable Refusal otherTopology(Heartbeat beat, StreamsGroup group) {
         Topology mine = beat.topology();
         Topology theirs = group.topology().orElse(null);

@@ -39,8 +39,8 @@ final class StreamsDescriptions {
     }
 
     private static Member member(StreamsMember member, Map<TaskId, TaskRole> target) {
-        MemberTraits traits = member.traits();
-        MemberTraits.Endpoint endpoint = traits.endpoint();
+        MemberMetadata traits = member.traits();
+        MemberMetadata.Endpoint endpoint = traits.endpoint();
         return new Member()
                 .setMemberId(member.memberId())
                 .setMemberEpoch(member.memberEpoch())

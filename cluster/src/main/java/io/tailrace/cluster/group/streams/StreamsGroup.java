@@ -19,7 +19,7 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** One streams group: what the log has of it, with the index over its tasks that heartbeats need. */
+/** The replicated state of one streams group, with an index from tasks to their owners. */
 final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId, TaskRole>> {
 
     private final JournaledCell<GroupEpoch> groupEpoch;
@@ -36,7 +36,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         this.holders = new JournaledMap<>(journal);
     }
 
-    // Changed by records alone.
+    // Mutators, called only when a record is applied.
 
     void setEpoch(GroupEpoch next) {
         setEpoch(next.epoch(), next.metadataHash());
@@ -48,7 +48,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         soft.forgetTopology();
     }
 
-    void setTraits(String memberId, MemberTraits traits) {
+    void setTraits(String memberId, MemberMetadata traits) {
         StreamsMember before = member(memberId);
         put(new StreamsMember(memberId, traits, before == null ? TaskAssignment.NOTHING : before.assignment()));
         soft.forgetEndpoints();
@@ -59,7 +59,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         if (before != null) {
             release(before);
         }
-        put(new StreamsMember(memberId, before == null ? MemberTraits.NONE : before.traits(), assignment));
+        put(new StreamsMember(memberId, before == null ? MemberMetadata.NONE : before.traits(), assignment));
         assignment.held().forEach((task, role) -> {
             Map<String, TaskRole> having = new TreeMap<>(holders(task));
             having.put(memberId, role);
@@ -104,7 +104,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         return having == null ? Map.of() : having;
     }
 
-    // Read by decisions.
+    // Accessors.
 
     GroupEpoch groupEpoch() {
         return groupEpoch.get();
@@ -132,7 +132,7 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
         });
     }
 
-    // As offsets and administration see it.
+    // Methods for offset and admin requests.
 
     @Override
     public GroupType type() {

@@ -21,10 +21,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.Status;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.TaskIds;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What one heartbeat does: it lets the member in or turns it down, takes the group through its {@link StreamsRebalance}, and says what the member
- * may have.
- */
+/** Handles a heartbeat: validates it, runs the steps of {@link StreamsRebalance}, and builds the response. */
 final class StreamsHeartbeats {
 
     private final GroupTable groups;
@@ -69,11 +66,14 @@ final class StreamsHeartbeats {
         if (beat.request().shutdownApplication()) {
             group.soft().noteShutdown(beat.memberId());
         }
-        return answer(beat, group, plan, tells(beat, held, holds) ? holds.roles() : null, turn.nowMs());
+        return answer(beat, group, plan, needsAssignment(beat, held, holds) ? holds.roles() : null, turn.nowMs());
     }
 
-    /** Also if the member did not get the last answer: then it is in the epoch before, or says that it has something else. */
-    private static boolean tells(Heartbeat beat, TaskAssignment held, TaskAssignment holds) {
+    /**
+     * Returns true if the response must carry the assignment: it changed, or the member's epoch or tasks show a missed
+     * response.
+     */
+    private static boolean needsAssignment(Heartbeat beat, TaskAssignment held, TaskAssignment holds) {
         NavigableMap<TaskId, TaskRole> roles = holds.roles();
         return beat.joins()
                 || beat.memberEpoch() != held.memberEpoch()
@@ -89,7 +89,7 @@ final class StreamsHeartbeats {
             long nowMs) {
         StreamsMember member = Objects.requireNonNull(group.member(beat.memberId()));
         Endpoints endpoints = endpointMap.of(group);
-        boolean tellsEndpoints = endpoints.epoch() != beat.request().endpointInformationEpoch()
+        boolean sendEndpoints = endpoints.epoch() != beat.request().endpointInformationEpoch()
                 && !(beat.request().endpointInformationEpoch() < 0
                         && endpoints.all().isEmpty());
         StreamsGroupHeartbeatResponseData response = new StreamsGroupHeartbeatResponseData()
@@ -101,9 +101,9 @@ final class StreamsHeartbeats {
                                 .setStatusCode(status.code().number())
                                 .setStatusDetail(status.detail()))
                         .toList())
-                .setTopologyDescriptionRequired(group.soft().asksForDescription(nowMs))
+                .setTopologyDescriptionRequired(group.soft().shouldRequestDescription(nowMs))
                 .setEndpointInformationEpoch(endpoints.epoch())
-                .setPartitionsByUserEndpoint(tellsEndpoints ? endpoints.all() : null);
+                .setPartitionsByUserEndpoint(sendEndpoints ? endpoints.all() : null);
         if (assignment != null) {
             response.setActiveTasks(tasks(assignment, TaskRole.ACTIVE))
                     .setStandbyTasks(tasks(assignment, TaskRole.STANDBY))
@@ -147,7 +147,7 @@ final class StreamsHeartbeats {
                             + " entire application."));
         }
         if (rebalance.delaysAssignment(group, nowMs)) {
-            // Without this status, clients take an empty assignment for the final one.
+            // Without this status, clients treat the empty assignment as final.
             statuses.add(new StreamsStatus(
                     StreamsStatus.Code.ASSIGNMENT_DELAYED,
                     nowMs < group.soft().firstAssignmentMs()
@@ -157,7 +157,10 @@ final class StreamsHeartbeats {
         return statuses;
     }
 
-    /** The member as it was; one that comes back for a static member that left takes all of it under its new id. */
+    /**
+     * Returns the member before this heartbeat, or null if it is new. A returning static member first inherits the
+     * state of its old member id.
+     */
     private @Nullable StreamsMember takeOver(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsGroup group = groups.find(beat.groupId(), StreamsGroup.class).orElse(null);
         if (group == null) {
@@ -169,7 +172,7 @@ final class StreamsHeartbeats {
                 : rebalance.replace(group, owner, beat.memberId(), turn);
     }
 
-    /** Handles the heartbeat of a member that leaves, for good or for a while. */
+    /** Handles a member that leaves permanently, or a static member that leaves temporarily. */
     private StreamsHeartbeatAnswer leave(Heartbeat beat, Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsGroup group = groups.find(beat.groupId(), StreamsGroup.class).orElse(null);
         if (group == null) {

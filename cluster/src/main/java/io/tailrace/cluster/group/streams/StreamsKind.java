@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamsKind extends ModernKind<StreamsGroup> {
 
-    /** Something of this group was written; if that is refused, what was kept beside the log must be forgotten. */
+    /** Marks a write to this group. If the write is rejected, the group's cached state must be dropped. */
     record Changed(String groupId) implements GroupFollowUp {}
 
     private final StreamsRebalance rebalance;
@@ -84,12 +84,12 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
                             Client client) -> new KafkaResponse(updateDescription(update));
                     case AdminRequest.Describe it -> new KafkaResponse(describe(it.groupId()));
                     case MemberDisconnected gone -> disconnected(gone, turn);
-                    default -> throw new IllegalArgumentException("not served: " + request.getClass());
+                    default -> throw new IllegalArgumentException("unexpected request: " + request.getClass());
                 };
         turn.reply(ticket, answer);
     }
 
-    /** The connection of a member closed: it has less time to show up than its session. */
+    /** Shortens the session timeout of a dynamic member whose connection has closed. */
     private AdminRequest.Done disconnected(MemberDisconnected gone, Turn<GroupAnswer, GroupFollowUp> turn) {
         find(gone.groupId()).ifPresent(group -> {
             StreamsMember member = group.member(gone.memberId());
@@ -100,7 +100,7 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
         return new AdminRequest.Done(Errors.NONE, null);
     }
 
-    /** Kept beside the log: the next coordinator asks for it again. */
+    /** Stores the description in memory only. The next coordinator requests it again. */
     private StreamsGroupTopologyDescriptionUpdateResponseData updateDescription(
             StreamsGroupTopologyDescriptionUpdateRequestData report) {
         StreamsGroup group = find(report.groupId()).orElse(null);
@@ -228,6 +228,6 @@ public final class StreamsKind extends ModernKind<StreamsGroup> {
 
     @Override
     protected void startTimers(StreamsGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
-        group.members().forEach(member -> rebalance.arm(group, member, turn));
+        group.members().forEach(member -> rebalance.startTimers(group, member, turn));
     }
 }

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One member of a streams group: a thread of an instance of the application. */
-record StreamsMember(String memberId, MemberTraits traits, TaskAssignment assignment) implements ModernGroup.Member {
+record StreamsMember(String memberId, MemberMetadata traits, TaskAssignment assignment) implements ModernGroup.Member {
 
     @Override
     public int memberEpoch() {

@@ -21,35 +21,38 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a streams group moves:
+ * The rebalance steps of a streams group:
  *
- * <pre>
- *   1 the member is added or changed, and brings the topology           records 19, 23
- *   2 members, topology, topics or settings changed: next group epoch   record 17
- *   3 all topics are there, the group epoch is ahead of the target's,
- *     and it is time for another assignment: assign anew                records 21, 20
- *   4 the member is not where the target wants it: one step towards it  record 22
- * </pre>
+ * <ol>
+ *   <li>Add or update the member and the topology (records 19, 23).
+ *   <li>Bump the group epoch if members, topology, topics or settings changed (record 17).
+ *   <li>Compute a new target assignment if all topics exist, the group epoch is ahead of the target, and the assignment
+ *       interval has passed (records 21, 20).
+ *   <li>Move the member one step towards its target (record 22).
+ * </ol>
  *
- * <p>Records apply as they are written, so each step decides on what the one before has made. The group moves by its members' heartbeats
- * alone.
+ * <p>Records are applied as they are written, so each step sees the result of the previous one. Only heartbeats drive
+ * these steps.
  */
 record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topics) {
 
-    /** A member that comes before the first assignment is in epoch 1; so the first assignment has another. */
+    /** Members have epoch 1 until the first assignment, so that assignment needs a greater epoch. */
     private static final int FIRST_EPOCH = 2;
 
     private static final Topology NO_TOPOLOGY = new Topology(-1, List.of());
 
     private static final String STANDBYS = "num.standby.replicas";
-    /** For members of another broker that recorded none: the default of {@code max.poll.interval.ms}. */
+    /**
+     * Used if another broker stored a member without a rebalance timeout. It is the default of
+     * {@code max.poll.interval.ms}.
+     */
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
     /** The shortest heartbeat interval during a rebalance. */
-    private static final int LEAST_INTERVAL_MS = 100;
-    /** So that no group, however large, makes more than 500 heartbeats a second. */
-    private static final int LEAST_MS_PER_MEMBER = 2;
+    private static final int MIN_INTERVAL_MS = 100;
+    /** Limits a rebalancing group of any size to 500 heartbeats per second. */
+    private static final int MIN_INTERVAL_MS_PER_MEMBER = 2;
 
-    /** What the group's topology comes to among the topics that there are now. */
+    /** Resolves the topology against the current topics. */
     TopicPlan plan(StreamsGroup group) {
         return planned(group).plan();
     }
@@ -65,7 +68,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return known;
     }
 
-    /** A static member came back under a new id, which takes all that the old one had. */
+    /** Moves the state of a returning static member to its new member id. */
     StreamsMember replace(
             StreamsGroup group, StreamsMember owner, String memberId, Turn<GroupAnswer, GroupFollowUp> turn) {
         String groupId = group.groupId();
@@ -81,14 +84,14 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * Steps 1 and 2.
+     * Adds or updates the member, and bumps the group epoch if needed (steps 1 and 2).
      *
-     * @param before the member as it was; null if it is new, and the group may be, too
+     * @param before the member before this heartbeat; null if it is new, in which case the group may be new too
      */
     StreamsGroup refresh(Heartbeat beat, @Nullable StreamsMember before, Turn<GroupAnswer, GroupFollowUp> turn) {
         String groupId = beat.groupId();
-        MemberTraits former = before == null ? MemberTraits.NONE : before.traits();
-        MemberTraits next = former.updated(beat);
+        MemberMetadata former = before == null ? MemberMetadata.NONE : before.traits();
+        MemberMetadata next = former.updated(beat);
         boolean changed = before == null || !next.equals(former);
         if (changed) {
             turn.persist(StreamsRecords.member(groupId, beat.memberId(), next));
@@ -99,7 +102,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
             group.soft().begin(turn.nowMs() + rules.initialDelayMs(topics.groupConfigs(groupId)));
         }
         Topology reported = beat.topology();
-        if (reported != null && brings(reported, group)) {
+        if (reported != null && replacesTopology(reported, group)) {
             turn.persist(StreamsRecords.topology(groupId, reported));
             changed = true;
         }
@@ -113,14 +116,17 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return group;
     }
 
-    /** Whether this topology becomes the group's: the checks let no other one in, but for one that is behind. */
-    private static boolean brings(Topology reported, StreamsGroup group) {
+    /**
+     * Returns true if the reported topology replaces the group's. The checks also admit an older topology, which does
+     * not replace it while the group has other members.
+     */
+    private static boolean replacesTopology(Topology reported, StreamsGroup group) {
         return group.topology()
                 .map(known -> !known.equals(reported) && (reported.epoch() >= known.epoch() || group.size() == 1))
                 .orElse(true);
     }
 
-    /** The next group epoch, if anything is different from the last. */
+    /** Bumps the group epoch if anything has changed since the last one. */
     private void raiseEpoch(StreamsGroup group, boolean changed, Turn<GroupAnswer, GroupFollowUp> turn) {
         GroupEpoch last = group.groupEpoch();
         GroupEpoch now = current(group);
@@ -133,7 +139,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         }
     }
 
-    /** What the next group epoch would say, with the number of this one. */
+    /** Returns the current metadata hash, topology epoch and settings, under the current group epoch. */
     private GroupEpoch current(StreamsGroup group) {
         Topology topology = group.topology().orElse(NO_TOPOLOGY);
         Planned planned = planned(group);
@@ -157,7 +163,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
                 : group.targetMs() + rules.assignmentIntervalMs(topics.groupConfigs(group.groupId()));
     }
 
-    /** Whether the members have to wait for their next assignment. What they have until then is not what the group's epoch asks for. */
+    /** Returns true if the target assignment is outdated and the next one is not yet due. */
     boolean delaysAssignment(StreamsGroup group, long nowMs) {
         return group.epoch() > group.targetEpoch() && nowMs < dueMs(group, nowMs);
     }
@@ -206,7 +212,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return new Warmups(candidates, group.soft().offsets(), rules.warmup());
     }
 
-    /** Step 4. */
+    /** Moves the member one step towards its target assignment (step 4). */
     TaskAssignment reconcile(
             StreamsGroup group, String memberId, TaskReconciler.Report report, Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsMember member = Objects.requireNonNull(group.member(memberId));
@@ -229,7 +235,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return next;
     }
 
-    /** A static member leaves for a while: what it had waits for it. */
+    /** Keeps the tasks of a static member that leaves temporarily. */
     void park(StreamsGroup group, StreamsMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
         turn.persist(StreamsRecords.assignment(
                 group.groupId(), member.memberId(), member.assignment().parked()));
@@ -237,15 +243,15 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         turn.cancelTimer(new StreamsTimer.Revocation(group.groupId(), member.memberId()));
     }
 
-    /** Takes a member out; the others learn of it by the next group epoch. */
+    /** Removes a member and bumps the group epoch, so that the other members get new assignments. */
     void remove(StreamsGroup group, StreamsMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
         StreamsRecords.memberGone(group.groupId(), member.memberId()).forEach(turn::persist);
         StreamsTimer.cancelAll(group.groupId(), member.memberId(), turn);
         raiseEpoch(group, true, turn);
     }
 
-    /** Sets a member's timers as if it had just reported. */
-    void arm(StreamsGroup group, StreamsMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
+    /** Starts a member's timers as if it had just sent a heartbeat. */
+    void startTimers(StreamsGroup group, StreamsMember member, Turn<GroupAnswer, GroupFollowUp> turn) {
         keepAlive(group, member.memberId(), turn);
         if (member.assignment().state() == TaskAssignment.State.UNREVOKED_TASKS
                 && member.assignment().memberEpoch() != LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
@@ -258,7 +264,10 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         turn.setTimer(new StreamsTimer.Session(group.groupId(), memberId), sessionTimeoutMs(group));
     }
 
-    /** Takes the member out unless it reports within this time, or that of its session if that is less. */
+    /**
+     * Removes the member unless it sends a heartbeat within {@code ms}, or within the session timeout if that is
+     * shorter.
+     */
     void expectWithin(StreamsGroup group, StreamsMember member, long ms, Turn<GroupAnswer, GroupFollowUp> turn) {
         turn.setTimer(
                 new StreamsTimer.Session(group.groupId(), member.memberId()), Math.min(ms, sessionTimeoutMs(group)));
@@ -277,20 +286,20 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * How soon a member is asked to report again. A group moves by heartbeats alone, so while it does they come sooner: half of the time since
-     * the target assignment was made, as in consumer groups; and when it waits for its next assignment, when that is due. Only a few different
-     * values are used, because clients log each change.
+     * Returns the heartbeat interval. Only heartbeats advance a rebalance, so the interval is shorter during one: half
+     * the age of the target assignment, as in consumer groups, or the time until the next assignment is due. The result
+     * is rounded to a few values, because clients log each change.
      */
     int intervalMs(StreamsGroup group, TopicPlan plan, long nowMs) {
         int normalMs = rules.heartbeatIntervalMs(topics.groupConfigs(group.groupId()));
         if (!plan.isReady()) {
             return normalMs;
         }
-        long leastMs = Math.max(LEAST_INTERVAL_MS, (long) LEAST_MS_PER_MEMBER * group.size());
+        long minMs = Math.max(MIN_INTERVAL_MS, (long) MIN_INTERVAL_MS_PER_MEMBER * group.size());
         long soonMs = group.epoch() > group.targetEpoch()
                 ? dueMs(group, nowMs) - nowMs
                 : Math.abs(nowMs - group.targetMs()) / 2;
-        long stepMs = leastMs;
+        long stepMs = minMs;
         while (stepMs * 2 <= soonMs) {
             stepMs *= 2;
         }

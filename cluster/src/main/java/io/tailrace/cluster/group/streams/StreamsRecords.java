@@ -2,7 +2,7 @@
 package io.tailrace.cluster.group.streams;
 
 import io.tailrace.cluster.coordinator.CoordinatorRecord;
-import io.tailrace.cluster.group.streams.MemberTraits.Endpoint;
+import io.tailrace.cluster.group.streams.MemberMetadata.Endpoint;
 import io.tailrace.cluster.group.streams.Topology.Copartitioned;
 import io.tailrace.cluster.group.streams.Topology.Subtopology;
 import io.tailrace.cluster.group.streams.Topology.TopicSpec;
@@ -28,14 +28,14 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log says of a streams group, as Kafka writes it, and back.
+ * Converts the state of a streams group to and from Kafka's log records.
  *
  * <pre>
- *  17 StreamsGroupMetadata                    group epoch, hash of what is known of its topics, settings of the last assignment
+ *  17 StreamsGroupMetadata                    group epoch, hash of its topics, settings of the last assignment
  *  19 StreamsGroupMemberMetadata              a member's identity and settings
  *  20 StreamsGroupTargetAssignmentMetadata    group epoch that the target was made for
- *  21 StreamsGroupTargetAssignmentMember      what a member shall have
- *  22 StreamsGroupCurrentMemberAssignment     what it has, its epoch and state
+ *  21 StreamsGroupTargetAssignmentMember      a member's target assignment
+ *  22 StreamsGroupCurrentMemberAssignment     its current assignment, epoch and state
  *  23 StreamsGroupTopology                    the topology
  * </pre>
  */
@@ -46,10 +46,10 @@ final class StreamsRecords {
     private StreamsRecords() {}
 
     /**
-     * What the log says of the group as a whole.
+     * The content of the group's metadata record.
      *
-     * @param validTopologyEpoch of the topology if all its topics exist; else -1
-     * @param configs that the assignor was given, by Kafka's names
+     * @param validTopologyEpoch the topology's epoch if all its topics exist, otherwise -1
+     * @param configs the assignor's settings, by Kafka's names
      */
     record GroupEpoch(int epoch, long metadataHash, int validTopologyEpoch, SortedMap<String, String> configs) {
         static final GroupEpoch NONE = new GroupEpoch(0, 0, -1, new TreeMap<>());
@@ -78,7 +78,7 @@ final class StreamsRecords {
         return new GroupEpoch(value.epoch(), value.metadataHash(), value.validatedTopologyEpoch(), configs);
     }
 
-    /** In the order in which the group goes: its own record last. */
+    /** Returns the tombstones for a group. The group's own record comes last. */
     static List<CoordinatorRecord> groupGone(String groupId) {
         return List.of(
                 CoordinatorRecord.tombstone(new StreamsGroupTargetAssignmentMetadataKey().setGroupId(groupId)),
@@ -86,7 +86,7 @@ final class StreamsRecords {
                 CoordinatorRecord.tombstone(new StreamsGroupMetadataKey().setGroupId(groupId)));
     }
 
-    static CoordinatorRecord member(String groupId, String memberId, MemberTraits traits) {
+    static CoordinatorRecord member(String groupId, String memberId, MemberMetadata traits) {
         Endpoint endpoint = traits.endpoint();
         return CoordinatorRecord.of(
                 new StreamsGroupMemberMetadataKey().setGroupId(groupId).setMemberId(memberId),
@@ -112,11 +112,11 @@ final class StreamsRecords {
                 VERSION);
     }
 
-    static MemberTraits read(StreamsGroupMemberMetadataValue value) {
+    static MemberMetadata read(StreamsGroupMemberMetadataValue value) {
         SortedMap<String, String> tags = new TreeMap<>();
         value.clientTags().forEach(tag -> tags.put(tag.key(), tag.value()));
         StreamsGroupMemberMetadataValue.Endpoint endpoint = value.userEndpoint();
-        return new MemberTraits(
+        return new MemberMetadata(
                 value.instanceId(),
                 value.rackId(),
                 value.clientId(),
@@ -128,7 +128,7 @@ final class StreamsRecords {
                 tags);
     }
 
-    /** In the order in which Kafka takes a member away. */
+    /** Returns the tombstones for a member, in Kafka's order. */
     static List<CoordinatorRecord> memberGone(String groupId, String memberId) {
         return List.of(
                 CoordinatorRecord.tombstone(new StreamsGroupCurrentMemberAssignmentKey()
@@ -232,7 +232,7 @@ final class StreamsRecords {
                 epoch, value.previousMemberEpoch(), TaskAssignment.State.of(value.state()), assigned, revoking);
     }
 
-    /** Where no epochs were written, the member's epoch is the best that is known. */
+    /** Falls back to the member epoch for records without assignment epochs. */
     private static void grants(
             List<StreamsGroupCurrentMemberAssignmentValue.TaskIds> lists,
             TaskRole role,

@@ -6,15 +6,16 @@ import io.tailrace.cluster.group.consumer.ConsumerRules.Bounded;
 import java.util.Map;
 
 /**
- * What an operator decides about streams groups; Kafka's property names in brackets. Each may be set for one group, as {@code streams.…}.
+ * The broker's settings for streams groups, with Kafka's property names in brackets. Each may be set for one group, as
+ * {@code streams.…}.
  *
  * @param session after how long a silent member is removed [group.streams.session.timeout.ms, .min.…, .max.…]
  * @param heartbeat how often members send heartbeats [group.streams.heartbeat.interval.ms, .min.…, .max.…]
- * @param assignment the least time between two target assignments of a group [group.streams.assignment.interval.ms, .min.…, .max.…]
+ * @param assignment the minimum time between two target assignments of a group [group.streams.assignment.interval.ms,
+ *     .min.…, .max.…]
  * @param maxSize members a group may have [group.streams.max.size]
- * @param standbys copies of each task's state beside the task [group.streams.num.standby.replicas, .max.…]
- * @param initialDelayMs how long a group without members waits for more of them after the first has come
- *     [group.streams.initial.rebalance.delay.ms]
+ * @param standbys the number of standby replicas of each task [group.streams.num.standby.replicas, .max.…]
+ * @param initialDelayMs how long the first assignment waits for more members [group.streams.initial.rebalance.delay.ms]
  * @param warmup how state is copied before its task moves
  */
 public record StreamsRules(
@@ -27,10 +28,10 @@ public record StreamsRules(
         Warmup warmup) {
 
     /**
-     * Copies of the state of tasks that are to move.
+     * The settings for warm-up replicas, which copy a task's state before the task moves.
      *
-     * @param replicas how many a group makes at a time; with 0, tasks move at once [group.streams.num.warmup.replicas]
-     * @param acceptableLag how many offsets a copy may lack when the task moves [group.streams.acceptable.recovery.lag]
+     * @param replicas the maximum number in a group; with 0, tasks move at once [group.streams.num.warmup.replicas]
+     * @param acceptableLag the maximum lag, in offsets, at which the task moves [group.streams.acceptable.recovery.lag]
      * @param offsetIntervalMs how often members report offsets [group.streams.task.offset.interval.ms]
      */
     public record Warmup(int replicas, long acceptableLag, int offsetIntervalMs) {}

@@ -9,7 +9,7 @@ import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.Topology
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.EndpointToPartitions;
 import org.jspecify.annotations.Nullable;
 
-/** What is kept of a group beside the log: worked out again when it is needed, and forgotten with the coordinator. */
+/** The state of a group that is not in the log. It is lost when the coordinator moves, and rebuilt on demand. */
 final class StreamsSoftState {
 
     /**
@@ -30,10 +30,10 @@ final class StreamsSoftState {
     private @Nullable String shutdownBy;
     private final Map<String, TaskOffsets> offsets = new HashMap<>();
 
-    /** What the group's topology comes to, with a number that changes when its topics do. */
+    /** The resolved topology, with a hash that changes when its topics change. */
     record Planned(TopicPlan plan, long topicsHash) {}
 
-    /** What was made of these topics; null if nothing was yet. */
+    /** Returns the cached plan if it was computed for these topics, otherwise null. */
     @Nullable
     Planned plannedFor(Object topics) {
         return planTopics == topics ? planned : null;
@@ -64,8 +64,11 @@ final class StreamsSoftState {
         isDescribed = true;
     }
 
-    /** Whether to ask a member that is heard now for the description: one after the other, until there is one. */
-    boolean asksForDescription(long nowMs) {
+    /**
+     * Returns true if this heartbeat's response should request the topology description. Asks one member per interval
+     * until a description arrives.
+     */
+    boolean shouldRequestDescription(long nowMs) {
         if (isDescribed || Math.abs(nowMs - descriptionAskedMs) < DESCRIPTION_INTERVAL_MS) {
             return false;
         }
@@ -73,12 +76,12 @@ final class StreamsSoftState {
         return true;
     }
 
-    /** By member id, of members that have reported any. */
+    /** Returns the reported offsets by member id. */
     Map<String, TaskOffsets> offsets() {
         return Collections.unmodifiableMap(offsets);
     }
 
-    /** A member reports one or both halves; what it leaves out is as it was. */
+    /** Merges a report with the previous one, because a member may send only positions or only end offsets. */
     void noteOffsets(String memberId, TaskOffsets reported) {
         offsets.put(memberId, reported.after(offsets.get(memberId)));
     }
@@ -87,18 +90,18 @@ final class StreamsSoftState {
         offsets.remove(memberId);
     }
 
-    /** Before this moment the group waits for more members. */
+    /** Returns the end of the initial rebalance delay. */
     long firstAssignmentMs() {
         return firstAssignmentMs;
     }
 
-    /** The first member has come. */
+    /** Called when the first member joins an empty group. */
     void begin(long assignmentMs) {
         firstAssignmentMs = assignmentMs;
         shutdownBy = null;
     }
 
-    /** The member that wants all members to end; null if none does. */
+    /** Returns the member that requested the application's shutdown, or null. */
     @Nullable
     String shutdownBy() {
         return shutdownBy;
@@ -112,7 +115,7 @@ final class StreamsSoftState {
         endpoints = null;
     }
 
-    /** The group has another topology. */
+    /** Drops everything that depends on the topology, after it has changed. */
     void forgetTopology() {
         forget();
         description = null;

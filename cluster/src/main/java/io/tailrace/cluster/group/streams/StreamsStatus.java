@@ -2,13 +2,13 @@
 package io.tailrace.cluster.group.streams;
 
 /**
- * Something that a member has to know of its group.
+ * A status that the heartbeat response reports to a member.
  *
- * @param detail for people
+ * @param detail a human-readable explanation
  */
 public record StreamsStatus(Code code, String detail) {
 
-    /** By Kafka's names and numbers. */
+    /** Kafka's status codes. */
     public enum Code {
         STALE_TOPOLOGY(0),
         MISSING_SOURCE_TOPICS(1),
@@ -23,7 +23,7 @@ public record StreamsStatus(Code code, String detail) {
             this.number = (byte) number;
         }
 
-        /** As in responses. */
+        /** Returns the code on the wire. */
         public byte number() {
             return number;
         }

@@ -11,10 +11,10 @@ sealed interface StreamsTimer extends TimerKey {
 
     String memberId();
 
-    /** A member's session; moved back by each heartbeat. */
+    /** A member's session timeout. Each heartbeat restarts it. */
     record Session(String groupId, String memberId) implements StreamsTimer {}
 
-    /** How long a member may take to give tasks back; set while it is asked to. */
+    /** A member's rebalance timeout. It runs while the member has tasks to revoke. */
     record Revocation(String groupId, String memberId) implements StreamsTimer {}
 
     static void cancelAll(String groupId, String memberId, Turn<?, ?> turn) {

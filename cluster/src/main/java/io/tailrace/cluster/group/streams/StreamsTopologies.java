@@ -37,7 +37,7 @@ public final class StreamsTopologies {
                                 .toList());
     }
 
-    /** Clients send these in the order of their hash tables; sorted, the same ones are equal. */
+    /** Sorts the groups, because clients send them in hash order and equal topologies must compare equal. */
     private static List<Copartitioned> copartitioned(List<StreamsGroupHeartbeatRequestData.CopartitionGroup> groups) {
         return groups.stream()
                 .map(group -> new Copartitioned(
@@ -58,7 +58,7 @@ public final class StreamsTopologies {
                 .toList();
     }
 
-    /** @param partitions of internal topics, by name */
+    /** @param partitions the partition counts of internal topics, by name */
     static StreamsGroupDescribeResponseData.@Nullable Topology described(
             @Nullable Topology topology, Map<String, Integer> partitions) {
         return topology == null

@@ -9,12 +9,13 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What a member has, as the coordinator knows. Never changed once made.
+ * The current assignment of a member. Immutable.
  *
- * @param memberEpoch of the member's next heartbeat
- * @param previousEpoch of the one before: accepted too, since the answer may have been lost
- * @param assigned what the member may have
- * @param revoking tasks that it has to revoke, in the role that it gives up; no other member gets them before
+ * @param memberEpoch the epoch expected in the member's next heartbeat
+ * @param previousEpoch also accepted, because the last response may have been lost
+ * @param assigned the tasks that the member may own
+ * @param revoking the tasks to revoke, in the role that the member gives up; no other member gets them before it has
+ *     done so
  */
 record TaskAssignment(
         int memberEpoch,
@@ -23,13 +24,13 @@ record TaskAssignment(
         NavigableMap<TaskId, Grant> assigned,
         NavigableMap<TaskId, Grant> revoking) {
 
-    /** How far a member is on its way to the target assignment. */
+    /** The member's progress towards the target assignment. */
     enum State {
-        /** It has the target of its epoch. */
+        /** The member has the target assignment of its epoch. */
         STABLE(1),
-        /** It has been asked to give tasks back and has not confirmed yet; it stays in its epoch until then. */
+        /** The member must revoke tasks, and stays in its epoch until it confirms that. */
         UNREVOKED_TASKS(2),
-        /** It is in the target's epoch, but others have not let go of all that it shall get. */
+        /** The member has the target epoch, but waits for other members to release some of its tasks. */
         UNRELEASED_TASKS(3),
         /** Written by a later release. */
         UNKNOWN(127);
@@ -40,7 +41,7 @@ record TaskAssignment(
             this.code = (byte) code;
         }
 
-        /** As in the log. */
+        /** Returns the code in the log record. */
         byte code() {
             return code;
         }
@@ -55,7 +56,7 @@ record TaskAssignment(
         }
     }
 
-    /** Of a member that has just come. */
+    /** The empty assignment of a new member. */
     static final TaskAssignment NOTHING =
             new TaskAssignment(0, -1, State.STABLE, Collections.emptyNavigableMap(), Collections.emptyNavigableMap());
 
@@ -71,7 +72,7 @@ record TaskAssignment(
         return roles;
     }
 
-    /** Every task that the member may still have, in the stronger of its roles. */
+    /** Returns the assigned tasks and those being revoked. A task that is in both has the stronger role. */
     Map<TaskId, TaskRole> held() {
         NavigableMap<TaskId, TaskRole> held = roles();
         revoking.forEach((task, grant) ->
@@ -83,18 +84,23 @@ record TaskAssignment(
         return state == State.STABLE && memberEpoch == targetEpoch;
     }
 
-    /** In this epoch, from which a late heartbeat of the current one is accepted. */
+    /**
+     * Returns the next assignment. The current epoch becomes the previous epoch, which late heartbeats may still use.
+     */
     TaskAssignment moved(int epoch, State next, Map<TaskId, Grant> has, Map<TaskId, Grant> revokes) {
         return new TaskAssignment(epoch, memberEpoch, next, new TreeMap<>(has), new TreeMap<>(revokes));
     }
 
-    /** Of a static member that will be back: what it was giving back is free, the rest waits for it. */
+    /**
+     * Returns the assignment of a static member that has left temporarily. It keeps its tasks, except those being
+     * revoked.
+     */
     TaskAssignment parked() {
         return new TaskAssignment(
                 LEAVE_GROUP_STATIC_MEMBER_EPOCH, previousEpoch, state, assigned, Collections.emptyNavigableMap());
     }
 
-    /** Of the member that takes a parked one's place. */
+    /** Returns the assignment for the member that replaces a parked static member. */
     TaskAssignment taken() {
         return new TaskAssignment(0, 0, state, assigned, revoking);
     }

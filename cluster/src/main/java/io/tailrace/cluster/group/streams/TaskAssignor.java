@@ -13,16 +13,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns tasks and the copies of their state, like Kafka's {@code sticky} assignor.
+ * Assigns active and standby tasks, like Kafka's {@code sticky} assignor. Equal input gives equal output.
  *
- * <pre>
- *   each task       runs at one member; the members' numbers of tasks differ by one at most
- *   its owner       the former one; else one whose process has a copy of the state; else the one with the fewest tasks
- *   its copies      at other processes, one each; where one was before, if there is room, else at the one with the fewest tasks
- * </pre>
+ * <ul>
+ *   <li>Each task is active on one member. The members' numbers of active tasks differ by at most one.
+ *   <li>An active task goes to its former owner, else to a process that has its state, else to the least loaded member.
+ *   <li>Each standby goes to a different process: its former one if that has room, else that of the least loaded
+ *       member.
+ * </ul>
  *
- * <p>Each member gets some tasks of each subtopology: it keeps its former tasks partition by partition, and new tasks
- * are dealt out subtopology by subtopology. Equal input gives equal output.
+ * <p>Subtopologies are spread over the members: former tasks are kept in partition order, and new tasks are dealt out
+ * in subtopology order.
  */
 final class TaskAssignor {
 
@@ -34,7 +35,7 @@ final class TaskAssignor {
     /**
      * A member as the assignor sees it.
      *
-     * @param current what it was to have before
+     * @param current its previous target assignment
      */
     record Candidate(String memberId, String processId, Map<TaskId, TaskRole> current) {}
 
@@ -95,7 +96,7 @@ final class TaskAssignor {
                 open.add(task);
             }
         }
-        // First the tasks whose state has a copy: other tasks would take the room at the members that have it.
+        // Place tasks with existing state first, before other tasks fill the members that have that state.
         List<TaskId> rest = new ArrayList<>();
         for (TaskId task : open) {
             Candidate next = leastLoaded(keepersOf(task), more > 0 ? least + 1 : least);
@@ -108,7 +109,7 @@ final class TaskAssignor {
         }
         rest.sort(Comparator.naturalOrder());
         for (TaskId task : rest) {
-            // Members with the least and no more left for them have all that they get.
+            // Once the remainder is used up, no member gets more than the minimum.
             Candidate next = leastLoaded(members, more > 0 ? least + 1 : least);
             if (next == null) {
                 throw new IllegalStateException("there are more tasks than room for them");
@@ -165,7 +166,8 @@ final class TaskAssignor {
     }
 
     /**
-     * The member with the fewest tasks, below the limit; of equals, one whose process has the fewest, then the first.
+     * Returns the member with the fewest tasks below the limit. Ties go to the least loaded process, then to the lowest
+     * member id.
      */
     private @Nullable Candidate leastLoaded(List<Candidate> among, int limit) {
         return among.stream()

@@ -8,12 +8,12 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
-/** Tasks as messages and records list them: for each role, the partitions of each subtopology. */
+/** Groups tasks by subtopology, as Kafka's messages and records list them. */
 final class TaskLists {
 
     private TaskLists() {}
 
-    /** The tasks in one role: partitions by subtopology, both sorted if the tasks are. */
+    /** Returns the partitions of the tasks in one role, by subtopology. They are sorted if the input is. */
     static NavigableMap<String, List<Integer>> partitions(Map<TaskId, TaskRole> tasks, TaskRole role) {
         NavigableMap<String, List<Integer>> lists = new TreeMap<>();
         tasks.forEach((task, its) -> {

@@ -6,14 +6,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of the state of tasks a member's process has on its disk, in offsets summed up over their changelogs.
+ * The state on the disk of a member's process. Each value is the sum of a task's changelog offsets.
  *
- * @param positions where its copies end; negative where it runs the task
- * @param ends where the changelogs end, as far as it knows
+ * @param positions the restored offsets; negative for an active task
+ * @param ends the end offsets of the changelogs, as far as the member knows them
  */
 record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
 
-    /** Kafka Streams has lost count. */
+    /** The value that Kafka Streams reports when it does not know the sum. */
     private static final long UNKNOWN = Long.MAX_VALUE;
 
     TaskOffsets {
@@ -27,7 +27,7 @@ record TaskOffsets(Map<TaskId, Long> positions, Map<TaskId, Long> ends) {
         return Map.copyOf(known);
     }
 
-    /** With what a member said before, where it says nothing now. */
+    /** Returns these offsets, with an empty map replaced by that of the previous report. */
     TaskOffsets after(@Nullable TaskOffsets before) {
         return before == null
                 ? this

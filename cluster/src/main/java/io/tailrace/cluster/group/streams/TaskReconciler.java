@@ -8,7 +8,7 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one member one step from the tasks that it has towards the target assignment.
+ * Moves one member one step towards the target assignment.
  *
  * <pre>
  *   something to give back                     STABLE, UNRELEASED -> UNREVOKED    same epoch; the rest stays assigned
@@ -18,26 +18,26 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Two guarantees follow. A task has at most one member that runs it, and a process has a task at most once, as the state of a task is one
- * directory. And an epoch begins for a member only when it has given back what that epoch does not let it have.
+ * directory. A member enters an epoch only after it has revoked the tasks that it loses in that epoch.
  *
- * <p>A copy of a task's state becomes the task itself without being given back. Until the task is free its copy stays with the member, so
+ * <p>A standby or warm-up task becomes active without a revocation. Until the task is free its copy stays with the member, so
  * that the state keeps up. A member that runs a task and shall keep a copy of it gives the task back first.
  */
 final class TaskReconciler {
 
     /**
-     * What a member is to be brought to.
+     * The target that a member converges on.
      *
-     * @param epoch of the target assignment
-     * @param free whether the member could have a task in a role at once
+     * @param epoch the epoch of the target assignment
+     * @param free tests whether the member can get a task in a role now
      */
     record Goal(int epoch, Map<TaskId, TaskRole> tasks, BiPredicate<TaskId, TaskRole> free) {}
 
     /**
-     * What a member says of itself.
+     * The state that a member reports in its heartbeat.
      *
-     * @param owned the tasks that it has; null if it says nothing, so that it is taken to have what it was given
-     * @param joins whether it joins, and so has no tasks
+     * @param owned its tasks; null if it sent none, in which case it is assumed to own its assignment
+     * @param joins true if it joins, and so owns no tasks
      */
     record Report(@Nullable Map<TaskId, TaskRole> owned, boolean joins) {
 
@@ -93,7 +93,9 @@ final class TaskReconciler {
         return unlessSame(now, now.moved(goal.epoch(), state, kept, Map.of()));
     }
 
-    /** A member that waits without news must not write a record with each heartbeat, nor forget its previous epoch. */
+    /**
+     * Returns {@code now} if nothing changed, so that a waiting member writes no record and keeps its previous epoch.
+     */
     private static TaskAssignment unlessSame(TaskAssignment now, TaskAssignment next) {
         boolean same = now.memberEpoch() == next.memberEpoch()
                 && now.state() == next.state()

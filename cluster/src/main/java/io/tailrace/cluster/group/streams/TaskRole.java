@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.group.streams;
 
-/** What a member does with a task. It has each of its tasks in one role. */
+/** The role in which a member has a task. A member has each task in one role only. */
 enum TaskRole {
-    /** Reads the task's topics, and commits how far it is. */
+    /** Processes the task's topics and commits their offsets. */
     ACTIVE,
     /** Keeps a copy of the task's state. */
     STANDBY,

@@ -17,7 +17,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a topology comes to among the topics that there are: how many tasks each subtopology has, which internal topics are missing, and what
+ * A topology resolved against the current topics: how many tasks each subtopology has, which internal topics are missing, and what
  * keeps the application from running.
  *
  * <pre>
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param partitions of all internal topics, by name
  * @param tasks how many, by subtopology
  * @param missing internal topics that are to be created, with their partitions
- * @param problem why there is nothing to assign; null if there is
+ * @param problem the reason why no tasks can be assigned, or null
  */
 record TopicPlan(
         Map<String, Integer> partitions,
@@ -41,7 +41,7 @@ record TopicPlan(
         List<TopicSpec> missing,
         @Nullable StreamsStatus problem) {
 
-    /** Whether every topic is there as it should be. */
+    /** Returns true if all topics exist with the right number of partitions. */
     boolean isReady() {
         return problem == null;
     }
@@ -51,12 +51,12 @@ record TopicPlan(
         return new Planner(topology, existing).plan();
     }
 
-    /** The work of one plan. */
+    /** Computes one plan. */
     private static final class Planner {
 
         private final List<Subtopology> subtopologies;
         private final ToIntFunction<String> existing;
-        /** By the names of topics that are read; those without a number yet are absent. */
+        /** The partition counts of source topics by name. A topic is absent until its count is known. */
         private final Map<String, Integer> counts = new HashMap<>();
 
         Planner(Topology topology, ToIntFunction<String> existing) {
@@ -95,7 +95,7 @@ record TopicPlan(
                             "Source topics " + String.join(", ", missing) + " are missing."));
         }
 
-        /** Each round settles what follows from the round before. */
+        /** Derives the partition counts in rounds, because one repartition topic may depend on another. */
         private Optional<StreamsStatus> countRepartitionTopics() {
             TreeSet<String> open = new TreeSet<>();
             for (Subtopology subtopology : subtopologies) {
@@ -114,7 +114,7 @@ record TopicPlan(
                 if (settled.isEmpty()) {
                     return Optional.of(new StreamsStatus(
                             StreamsStatus.Code.INCORRECTLY_PARTITIONED_TOPICS,
-                            "Nothing says how many partitions the repartition topics " + String.join(", ", open)
+                            "Cannot determine how many partitions the repartition topics " + String.join(", ", open)
                                     + " should have."));
                 }
                 counts.putAll(settled);
@@ -220,7 +220,7 @@ record TopicPlan(
             if (!wrong.isEmpty()) {
                 return new StreamsStatus(
                         StreamsStatus.Code.INCORRECTLY_PARTITIONED_TOPICS,
-                        "Internal topics are not as the application needs them: " + String.join(", ", wrong) + ".");
+                        "Internal topics have the wrong number of partitions: " + String.join(", ", wrong) + ".");
             }
             return missing.isEmpty()
                     ? null

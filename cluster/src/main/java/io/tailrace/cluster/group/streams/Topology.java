@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * What an application does, as far as the broker has to know: which topics feed which part of it. Never changed once made.
+ * The part of an application's topology that the broker needs: the topics of each subtopology. Immutable.
  *
  * @param epoch the application's version number of the topology
  */
@@ -60,14 +60,14 @@ public record Topology(int epoch, List<Subtopology> subtopologies) {
     }
 
     /**
-     * An internal topic as the application wants it.
+     * The specification of an internal topic.
      *
-     * @param partitions 0 if the broker is to work it out
+     * @param partitions 0 if the broker derives the count
      * @param replicationFactor 0 for the cluster's default
      */
     public record TopicSpec(String name, int partitions, short replicationFactor, SortedMap<String, String> configs) {}
 
-    /** Topics by their places in the lists of the subtopology. */
+    /** A group of copartitioned topics, given as indexes into the subtopology's lists. */
     public record Copartitioned(List<Short> sourceTopics, List<Short> sourcePatterns, List<Short> repartitionSources) {
 
         public Copartitioned {

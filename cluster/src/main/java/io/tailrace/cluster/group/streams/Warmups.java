@@ -11,10 +11,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps tasks where they run until their next owner has their state: to restore it would keep a task from working, for hours if it is large. The next
- * owner makes a copy meanwhile, a few at a time, and reports how far it is.
+ * Keeps a task on its current owner until the next owner has copied its state, because restoring a large state would
+ * stop the task for hours. The next owner runs a warm-up replica and reports its progress. Only a few warm-ups run at a
+ * time.
  *
- * <p>Only members that report offsets wait for a task; to others it goes at once.
+ * <p>A member that reports no offsets gets its tasks at once.
  */
 final class Warmups {
 
@@ -31,8 +32,8 @@ final class Warmups {
     private final Map<TaskId, Candidate> runners = new HashMap<>();
 
     /**
-     * @param members with what they are to have so far
-     * @param reported by member id, of those that have
+     * @param members the members with their current target assignments
+     * @param reported the reported offsets by member id
      */
     Warmups(List<Candidate> members, Map<String, TaskOffsets> reported, StreamsRules.Warmup rules) {
         this.rules = rules;
@@ -48,10 +49,10 @@ final class Warmups {
     }
 
     /**
-     * What members are to have now, on the way to an assignment.
+     * Changes a new assignment so that tasks stay on their owners while their next owners warm up.
      *
      * @param assignment by member id; changed in place
-     * @param withState the tasks that have any
+     * @param withState the stateful tasks
      */
     void hold(NavigableMap<String, NavigableMap<TaskId, TaskRole>> assignment, List<TaskId> withState) {
         Map<TaskId, Candidate> owners = new HashMap<>();
@@ -69,7 +70,7 @@ final class Warmups {
                 stay(assignment, task, runner, next);
             }
         }
-        moves.sort((one, other) -> Boolean.compare(other.isBegun(), one.isBegun())); // what is begun goes on
+        moves.sort((one, other) -> Boolean.compare(other.isBegun(), one.isBegun())); // running warm-ups first
         moves.stream().limit(rules.replicas()).forEach(move -> tasksOf(assignment, move.next())
                 .put(move.task(), TaskRole.WARMUP));
     }
@@ -81,7 +82,10 @@ final class Warmups {
                 && !isReady(move.next(), move.task());
     }
 
-    /** The task stays with its owner. A process has it once. */
+    /**
+     * Keeps the task on its owner. Removes its other replicas in that process, because a process may have a task only
+     * once.
+     */
     private void stay(
             NavigableMap<String, NavigableMap<TaskId, TaskRole>> assignment,
             TaskId task,
@@ -101,13 +105,13 @@ final class Warmups {
         return assignment.computeIfAbsent(member.memberId(), none -> new TreeMap<>());
     }
 
-    /** Whether a copy is done that the group waits for. */
+    /** Returns true if a warm-up replica has caught up. */
     boolean isAnyDone() {
         return members.values().stream().anyMatch(member -> member.current().entrySet().stream()
                 .anyMatch(task -> task.getValue() == TaskRole.WARMUP && isReady(member, task.getKey())));
     }
 
-    /** Whether the member's process has so much of the state that the rest does not matter. */
+    /** Returns true if the state in the member's process is within the acceptable lag. */
     private boolean isReady(Candidate member, TaskId task) {
         long position = 0;
         long end = -1;

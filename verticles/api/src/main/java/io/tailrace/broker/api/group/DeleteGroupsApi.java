@@ -28,8 +28,8 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * DeleteGroups, key 42, versions 0 to 3.
  *
- * <p>Deletes groups without members, and their offsets. Each group succeeds or fails by itself; from version 3 on with a text. A group named
- * twice is answered once. The group of no name may have offsets, and is deleted like any other.
+ * <p>Deletes empty groups and their offsets. Each group has its own result, from version 3 on with a message. A group
+ * that is named twice is answered once. The empty group id may have offsets, and is deleted like any other.
  */
 public record DeleteGroupsApi(GroupCoordinators groups, ShareStates shares, Authorizer authorizer)
         implements KafkaApi<DeleteGroupsRequestData> {
@@ -66,7 +66,7 @@ public record DeleteGroupsApi(GroupCoordinators groups, ShareStates shares, Auth
                         error -> Future.succeededFuture(result(groupId, error)))));
     }
 
-    /** What the group reads as a share group, so that what is kept of it goes too; nothing for others. */
+    /** Returns the partitions whose share state must be deleted with the group. Empty unless it is a share group. */
     private Future<Set<PartitionId>> shared(String groupId) {
         return groups.ask(new ShareRequest.ListPrepared(groupId))
                 .map(reply -> reply.map(

@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class DescribeGroupsApi implements KafkaApi<DescribeGroupsRequestData> {
 
-    /** Before it, a group that is not there is described as a dead one. */
+    /** Older versions describe an unknown group as Dead, without an error. */
     private static final short FIRST_WITH_ERROR = 6;
 
     private final GroupDescriptions descriptions;

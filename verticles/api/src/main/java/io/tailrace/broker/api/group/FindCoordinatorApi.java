@@ -30,12 +30,13 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * FindCoordinator, key 10, versions 0 to 6.
  *
- * <p>Names the node that leads the partition of {@code __consumer_offsets}, {@code __transaction_state} or {@code __share_group_state} that a
- * key hashes to; the first to ask makes the topic. Transactional ids (key type 1) from version 1 on, batches of keys (KIP-699) from version 4
- * on, share-partitions (key type 2, for nodes only) from version 6 on. Retriable errors are COORDINATOR_NOT_AVAILABLE.
+ * <p>Names the node that leads the partition of {@code __consumer_offsets}, {@code __transaction_state} or
+ * {@code __share_group_state} that a key hashes to; the first request creates the topic. Transactional ids (key type 1)
+ * from version 1 on, batches of keys (KIP-699) from version 4 on, share-partitions (key type 2, for nodes only) from
+ * version 6 on. Retriable errors are COORDINATOR_NOT_AVAILABLE.
  *
- * <p>A group's coordinator on this node is named when it has read its partition, or after {@value #LOADING_MS} ms: some clients, kafkajs among them,
- * give up when the first thing that they hear from a coordinator is that it is still loading.
+ * <p>A group's coordinator on this node is returned only when it has loaded its partition, or after {@value
+ * #LOADING_MS} ms: some clients, kafkajs among them, give up if their first request gets COORDINATOR_LOAD_IN_PROGRESS.
  */
 public record FindCoordinatorApi(
         MetadataView metadata, CoordinatorTopics topics, GroupCoordinators groups, Authorizer authorizer)
@@ -47,7 +48,7 @@ public record FindCoordinatorApi(
     private static final short FIRST_WITH_SHARE = 6;
 
     private static final long LOADING_MS = 5_000;
-    private static final long LOOK_AGAIN_MS = 20;
+    private static final long POLL_INTERVAL_MS = 20;
 
     @Override
     public ApiKeys key() {
@@ -107,7 +108,7 @@ public record FindCoordinatorApi(
             if (loading && System.currentTimeMillis() < deadlineMs) {
                 context.context()
                         .owner()
-                        .setTimer(LOOK_AGAIN_MS, again -> awaitLoaded(context, group, deadlineMs, then));
+                        .setTimer(POLL_INTERVAL_MS, again -> awaitLoaded(context, group, deadlineMs, then));
             } else {
                 then.run();
             }

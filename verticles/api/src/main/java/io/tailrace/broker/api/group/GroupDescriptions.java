@@ -102,7 +102,10 @@ public record GroupDescriptions(GroupCoordinators groups, Authorizer authorizer)
         return Future.all(described).map(all -> all.list());
     }
 
-    /** What the caller may do to a group, as a bit for each operation; the least integer if it did not ask. */
+    /**
+     * Returns the authorized operations as a bit field, or {@code Integer.MIN_VALUE} if the client did not request
+     * them.
+     */
     int operations(RequestContext context, String groupId, boolean asked) {
         if (!asked) {
             return Integer.MIN_VALUE;

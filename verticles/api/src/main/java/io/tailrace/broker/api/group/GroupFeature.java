@@ -19,7 +19,7 @@ public enum GroupFeature {
         return metadata.image().featureLevel(feature) == 0;
     }
 
-    /** The reason that a refused member reads. */
+    /** Returns the error message for a request to a disabled protocol. */
     public String message() {
         return "Groups of this kind are switched off: the feature " + feature + " is 0.";
     }

@@ -25,7 +25,7 @@ import org.apache.kafka.common.resource.ResourceType;
 public record JoinGroupApi(GroupCoordinators groups, MemberConnections connections, Authorizer authorizer)
         implements KafkaApi<JoinGroupRequestData> {
 
-    /** Before it, the name of the protocol cannot be null. */
+    /** In older versions the protocol name is not nullable. */
     private static final short FIRST_WITH_PROTOCOL_TYPE = 7;
 
     @Override

@@ -30,9 +30,10 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * OffsetCommit, key 8, versions 2 to 10.
  *
- * <p>Answered when the offsets are durable. Topics by name, from version 10 on by id (KIP-848); a topic or partition that does not exist is
- * refused by itself. A retention time (2 to 4) is kept with the offset; leader epochs from version 6, static members from version 7,
- * KIP-848's member epochs and their errors from version 9 on. The empty group id is one like any other here, as old consumers without a group commit to it.
+ * <p>Answered when the offsets are durable. Topics by name, from version 10 on by id (KIP-848); a topic or partition
+ * that does not exist fails without affecting the others. A retention time (2 to 4) is kept with the offset; leader
+ * epochs from version 6, static members from version 7, KIP-848's member epochs and their errors from version 9 on. The
+ * empty group id is valid here, as old consumers without a group commit to it.
  */
 public record OffsetCommitApi(GroupCoordinators groups, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<OffsetCommitRequestData> {

@@ -39,12 +39,14 @@ import org.apache.kafka.common.resource.ResourceType;
  * OffsetFetch, key 9, versions 1 to 10.
  *
  * <p>A partition without a commit has offset -1 and no error. Null topics (2 on) ask for all that the client may see.
- * {@code require_stable} (7 on, KIP-447) gives UNSTABLE_OFFSET_COMMIT where an open transaction has staged an offset. Batches of
- * groups from version 8 on (KIP-709), KIP-848 members from 9, topic ids from 10 on. A loading coordinator returns
- * COORDINATOR_LOAD_IN_PROGRESS, because a consumer without offsets would start over. One that is cut off from the controller may
- * have been replaced, and returns NOT_COORDINATOR. Offsets of an earlier topic with the same name are not returned.
+ * {@code require_stable} (7 on, KIP-447) gives UNSTABLE_OFFSET_COMMIT where an open transaction has staged an offset.
+ * Batches of groups from version 8 on (KIP-709), KIP-848 members from 9, topic ids from 10 on. A loading coordinator
+ * returns COORDINATOR_LOAD_IN_PROGRESS, because a consumer without offsets would start over. One that is cut off from
+ * the controller may have been replaced, and returns NOT_COORDINATOR. Offsets of an earlier topic with the same name
+ * are not returned.
  *
- * @param inTouch whether the controller has heard of this node just now; else another may coordinate what this one does, and know of later commits
+ * @param inTouch true if this node has reached the controller recently; otherwise another node may have taken over its
+ *     groups and have newer offsets
  */
 public record OffsetFetchApi(
         GroupCoordinators groups, MetadataView metadata, Authorizer authorizer, BooleanSupplier inTouch)
@@ -96,7 +98,7 @@ public record OffsetFetchApi(
         return response;
     }
 
-    /** One group: what may be asked is asked, and each topic is answered where it stands in the request. */
+    /** Fetches the offsets of one group for the authorized topics. The response keeps the request's topic order. */
     private Future<OffsetFetchResponseGroup> fetch(
             RequestContext context, OffsetFetchRequestGroup group, boolean requireStable) {
         if (!authorizer.allows(context, AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId())) {
@@ -146,7 +148,7 @@ public record OffsetFetchApi(
                         error -> refused(context, group, error)));
     }
 
-    /** What was asked for by name or id; one answer for each partition, in order. */
+    /** Adds the offsets of explicitly requested partitions, in request order. */
     private static OffsetFetchResponseGroup fill(
             ClusterImage image,
             OffsetFetchResponseGroup response,
@@ -158,7 +160,7 @@ public record OffsetFetchApi(
         return response;
     }
 
-    /** All that the group has, but for topics that the sender may not see. */
+    /** Adds all offsets of the group, except those of topics that the client may not describe. */
     private OffsetFetchResponseGroup fillAll(
             RequestContext context,
             ClusterImage image,
@@ -167,10 +169,10 @@ public record OffsetFetchApi(
         Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
         for (FetchedOffset fetched : offsets) {
             String name = fetched.partition().topic();
-            boolean tellable = context.apiVersion() < FIRST_WITH_TOPIC_IDS
+            boolean isRepresentable = context.apiVersion() < FIRST_WITH_TOPIC_IDS
                     || image.topics().containsKey(name);
-            if (tellable
-                    && !isOfAnother(image, fetched)
+            if (isRepresentable
+                    && !isOfDeletedTopic(image, fetched)
                     && authorizer.has(context, AclOperation.DESCRIBE, ResourceType.TOPIC, name)) {
                 topics.computeIfAbsent(name, first -> answer(image, name))
                         .partitions()
@@ -190,12 +192,15 @@ public record OffsetFetchApi(
     private static OffsetFetchResponsePartitions partition(ClusterImage image, FetchedOffset fetched) {
         return partition(
                 fetched.partition().partition(),
-                isOfAnother(image, fetched) ? CommittedOffset.NONE : fetched.offset(),
+                isOfDeletedTopic(image, fetched) ? CommittedOffset.NONE : fetched.offset(),
                 fetched.error());
     }
 
-    /** Whether it was committed in an earlier topic of that name: a consumer that began there would miss the first records of this one. */
-    private static boolean isOfAnother(ClusterImage image, FetchedOffset fetched) {
+    /**
+     * Returns true if the offset belongs to a deleted topic with the same name. A consumer that used it would skip
+     * records of the new topic.
+     */
+    private static boolean isOfDeletedTopic(ClusterImage image, FetchedOffset fetched) {
         Uuid committedIn = fetched.offset().topicId();
         TopicImage topic = image.topics().get(fetched.partition().topic());
         return topic != null && !committedIn.equals(Uuid.ZERO_UUID) && !committedIn.equals(topic.id());

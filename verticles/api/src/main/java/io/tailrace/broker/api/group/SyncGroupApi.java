@@ -26,14 +26,14 @@ import org.apache.kafka.common.utils.Utils;
 /**
  * SyncGroup, key 14, versions 0 to 5.
  *
- * <p>Answered when the leader's assignment is durable. Static members from version 3 on; from version 5 on the member says which protocol it
- * means, and one that says none is INCONSISTENT_GROUP_PROTOCOL.
+ * <p>Answered when the leader's assignment is durable. Static members from version 3 on; from version 5 on the member
+ * must name its protocol, or it gets INCONSISTENT_GROUP_PROTOCOL.
  *
  * <p>From a node, the request carries the members that a group has at the source of a mirror ({@link #takeOver}).
  */
 public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) implements KafkaApi<SyncGroupRequestData> {
 
-    /** Of the request that {@link #takeOver} makes, and of the description in it. */
+    /** The version of the request that {@link #takeOver} builds, and of the group description inside it. */
     public static final short TAKE_OVER_VERSION = 5;
 
     /** The request by which a node gives an empty group these members. Earlier releases reject it with UNKNOWN_MEMBER_ID. */

@@ -9,7 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Optional;
 
-/** The batches that a member got records of, on their way to a socket: files by sendfile, memory as it is. What was read beside them stays here. */
+/**
+ * The batches that contain a member's acquired records. File regions are sent with sendfile. Other batches of the same
+ * read are not sent.
+ */
 record AcquiredSlices(ShareCall.Handout handout) implements SlicedRecords {
 
     @Override
@@ -39,7 +42,7 @@ record AcquiredSlices(ShareCall.Handout handout) implements SlicedRecords {
                 if (channel.isPresent()) {
                     sink.file(channel.get(), part.position() + from, to - from);
                 } else {
-                    // A disk that is no real one.
+                    // A simulated disk has no channel.
                     ByteBuffer bytes = ByteBuffer.allocate(part.sizeBytes());
                     part.copyTo(bytes);
                     sink.bytes(bytes.slice(from, to - from));

@@ -34,8 +34,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * AlterShareGroupOffsets, key 91, version 0 (KIP-932): a share group without members is to go on from other offsets. What it has done behind them is
- * forgotten.
+ * AlterShareGroupOffsets, key 91, version 0 (KIP-932): sets the start offsets of an empty share group, and discards its
+ * delivery state in those partitions.
  */
 public record AlterShareGroupOffsetsApi(
         GroupCoordinators groups,
@@ -96,7 +96,7 @@ public record AlterShareGroupOffsetsApi(
                     PartitionId id = new PartitionId(known.get().id(), partition.partitionIndex());
                     ShareKey key = new ShareKey(request.groupId(), id.topicId(), id.partition());
                     moved.add(preparation
-                            .beginAnew(key, stateEpoch, partition.startOffset())
+                            .reset(key, stateEpoch, partition.startOffset())
                             .onSuccess(error -> {
                                 fill(one, error);
                                 if (error == Errors.NONE) {
@@ -114,7 +114,7 @@ public record AlterShareGroupOffsetsApi(
                                 .setErrorMessage(error.message())));
     }
 
-    /** Why a partition cannot be moved; NONE if it can. */
+    /** Returns the error that prevents a change of this partition's offset, or NONE. */
     private Errors refusal(RequestContext context, String topic, AlterShareGroupOffsetsRequestPartition partition) {
         if (!authorizer.allows(context, AclOperation.READ, ResourceType.TOPIC, topic)) {
             return Errors.TOPIC_AUTHORIZATION_FAILED;

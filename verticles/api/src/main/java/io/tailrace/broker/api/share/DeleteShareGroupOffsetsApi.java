@@ -31,7 +31,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** DeleteShareGroupOffsets, key 92, version 0 (KIP-932): a share group without members forgets that it has read these topics. */
+/**
+ * DeleteShareGroupOffsets, key 92, version 0 (KIP-932): deletes the state that an empty share group has for these
+ * topics.
+ */
 public record DeleteShareGroupOffsetsApi(
         GroupCoordinators groups, ShareStates states, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DeleteShareGroupOffsetsRequestData> {

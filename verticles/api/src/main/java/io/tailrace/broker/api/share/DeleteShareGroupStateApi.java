@@ -20,7 +20,9 @@ import org.apache.kafka.common.message.DeleteShareGroupStateResponseData.Partiti
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** DeleteShareGroupState, key 86, version 0: a share group does not read these partitions any more. For nodes. */
+/**
+ * DeleteShareGroupState, key 86, version 0: deletes the state of a share group in these partitions. Sent between nodes.
+ */
 public record DeleteShareGroupStateApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<DeleteShareGroupStateRequestData> {
 
@@ -31,7 +33,7 @@ public record DeleteShareGroupStateApi(ShareStates states, Authorizer authorizer
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, DeleteShareGroupStateRequestData request) {
-        NodesOnly asker = new NodesOnly(states, authorizer, context);
+        ShareStateAccess asker = new ShareStateAccess(states, authorizer, context);
         DeleteShareGroupStateResponseData response = new DeleteShareGroupStateResponseData();
         List<Future<?>> answers = new ArrayList<>();
         for (DeleteStateData topic : request.topics()) {
@@ -49,6 +51,6 @@ public record DeleteShareGroupStateApi(ShareStates states, Authorizer authorizer
     }
 
     private static void fill(PartitionResult result, ShareStateAnswer answer) {
-        result.setErrorCode(answer.error().code()).setErrorMessage(NodesOnly.message(answer));
+        result.setErrorCode(answer.error().code()).setErrorMessage(ShareStateAccess.message(answer));
     }
 }

@@ -34,9 +34,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * DescribeShareGroupOffsets, key 90, versions 0 and 1 (KIP-932, KIP-1226): how far share groups are, in the partitions asked for or in all that they have
- * read; from 1 on also how many records they have yet to be done with. A partition that a group has never read has the offset -1, also if there is no such
- * group or partition.
+ * DescribeShareGroupOffsets, key 90, versions 0 and 1 (KIP-932, KIP-1226): returns the start offsets of share groups,
+ * in the requested partitions or in all that they have read. Version 1 adds the lag. The offset is -1 if the group has
+ * never read the partition, or if the group or the partition does not exist.
  */
 public final class DescribeShareGroupOffsetsApi implements KafkaApi<DescribeShareGroupOffsetsRequestData> {
 

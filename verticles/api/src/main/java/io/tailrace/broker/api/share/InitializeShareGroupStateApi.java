@@ -20,7 +20,9 @@ import org.apache.kafka.common.message.InitializeShareGroupStateResponseData.Par
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** InitializeShareGroupState, key 83, version 0: sets the start of a share group in new partitions, or resets it. For nodes. */
+/**
+ * InitializeShareGroupState, key 83, version 0: sets or resets the start offsets of a share group. Sent between nodes.
+ */
 public record InitializeShareGroupStateApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<InitializeShareGroupStateRequestData> {
 
@@ -31,7 +33,7 @@ public record InitializeShareGroupStateApi(ShareStates states, Authorizer author
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, InitializeShareGroupStateRequestData request) {
-        NodesOnly asker = new NodesOnly(states, authorizer, context);
+        ShareStateAccess asker = new ShareStateAccess(states, authorizer, context);
         InitializeShareGroupStateResponseData response = new InitializeShareGroupStateResponseData();
         List<Future<?>> answers = new ArrayList<>();
         for (InitializeStateData topic : request.topics()) {
@@ -50,6 +52,6 @@ public record InitializeShareGroupStateApi(ShareStates states, Authorizer author
     }
 
     private static void fill(PartitionResult result, ShareStateAnswer answer) {
-        result.setErrorCode(answer.error().code()).setErrorMessage(NodesOnly.message(answer));
+        result.setErrorCode(answer.error().code()).setErrorMessage(ShareStateAccess.message(answer));
     }
 }

@@ -3,14 +3,17 @@ package io.tailrace.broker.api.share;
 
 import org.jspecify.annotations.Nullable;
 
-/** Ids that members of share groups give themselves: a UUID, however it is written. */
+/**
+ * Validates the member ids that share consumers generate. Only the length is checked, so that any form of a UUID
+ * passes.
+ */
 final class MemberIds {
 
-    private static final int LONGEST = 36;
+    private static final int MAX_LENGTH = 36;
 
     private MemberIds() {}
 
     static boolean isValid(@Nullable String memberId) {
-        return memberId != null && !memberId.isEmpty() && memberId.length() <= LONGEST;
+        return memberId != null && !memberId.isEmpty() && memberId.length() <= MAX_LENGTH;
     }
 }

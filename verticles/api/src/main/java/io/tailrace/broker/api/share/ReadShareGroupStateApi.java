@@ -21,7 +21,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** ReadShareGroupState, key 84, version 0: the leader of a partition asks what a share group has done in it, to go on from there. For nodes. */
+/**
+ * ReadShareGroupState, key 84, version 0: the leader of a partition loads the delivery state of a share group. Sent
+ * between nodes.
+ */
 public record ReadShareGroupStateApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<ReadShareGroupStateRequestData> {
 
@@ -32,7 +35,7 @@ public record ReadShareGroupStateApi(ShareStates states, Authorizer authorizer)
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ReadShareGroupStateRequestData request) {
-        NodesOnly asker = new NodesOnly(states, authorizer, context);
+        ShareStateAccess asker = new ShareStateAccess(states, authorizer, context);
         ReadShareGroupStateResponseData response = new ReadShareGroupStateResponseData();
         List<Future<?>> answers = new ArrayList<>();
         for (ReadStateData topic : request.topics()) {
@@ -50,7 +53,7 @@ public record ReadShareGroupStateApi(ShareStates states, Authorizer authorizer)
     }
 
     private static void fill(PartitionResult result, ShareStateAnswer answer) {
-        result.setErrorCode(answer.error().code()).setErrorMessage(NodesOnly.message(answer));
+        result.setErrorCode(answer.error().code()).setErrorMessage(ShareStateAccess.message(answer));
         if (answer.error() == Errors.NONE) {
             result.setStateEpoch(answer.stateEpoch())
                     .setStartOffset(answer.saved().startOffset())

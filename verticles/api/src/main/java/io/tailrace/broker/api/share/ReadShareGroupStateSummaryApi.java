@@ -21,7 +21,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** ReadShareGroupStateSummary, key 87, versions 0 and 1: how far a share group is in partitions. For nodes. */
+/**
+ * ReadShareGroupStateSummary, key 87, versions 0 and 1: returns the start offsets of a share group. Sent between nodes.
+ */
 public record ReadShareGroupStateSummaryApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<ReadShareGroupStateSummaryRequestData> {
 
@@ -32,7 +34,7 @@ public record ReadShareGroupStateSummaryApi(ShareStates states, Authorizer autho
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ReadShareGroupStateSummaryRequestData request) {
-        NodesOnly asker = new NodesOnly(states, authorizer, context);
+        ShareStateAccess asker = new ShareStateAccess(states, authorizer, context);
         ReadShareGroupStateSummaryResponseData response = new ReadShareGroupStateSummaryResponseData();
         List<Future<?>> answers = new ArrayList<>();
         for (ReadStateSummaryData topic : request.topics()) {
@@ -50,7 +52,7 @@ public record ReadShareGroupStateSummaryApi(ShareStates states, Authorizer autho
     }
 
     private static void fill(PartitionResult result, ShareStateAnswer answer) {
-        result.setErrorCode(answer.error().code()).setErrorMessage(NodesOnly.message(answer));
+        result.setErrorCode(answer.error().code()).setErrorMessage(ShareStateAccess.message(answer));
         if (answer.error() == Errors.NONE) {
             result.setStateEpoch(answer.stateEpoch())
                     .setLeaderEpoch(answer.leaderEpoch())

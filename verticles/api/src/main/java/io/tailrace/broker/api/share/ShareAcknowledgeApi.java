@@ -29,8 +29,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * ShareAcknowledge, key 79, versions 1 and 2 (KIP-932, KIP-1222): a member of a share group says what became of the records that it has, and wants no
- * others now. The response comes when that is durable.
+ * ShareAcknowledge, key 79, versions 1 and 2 (KIP-932, KIP-1222): a member of a share group acknowledges records
+ * without fetching more. The response is sent when the acknowledgements are durable.
  */
 public record ShareAcknowledgeApi(
         Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules)
@@ -61,17 +61,18 @@ public record ShareAcknowledgeApi(
             return refused(error);
         }
         ShareTargets targets = new ShareTargets(metadata.image(), authorizer, context);
-        ShareAcknowledgements said = new ShareAcknowledgements(targets);
-        boolean renewing = request.isRenewAck() && said.mayRenew(groupId);
+        ShareAcknowledgements acknowledgements = new ShareAcknowledgements(targets);
+        boolean renewing = request.isRenewAck() && acknowledgements.mayRenew(groupId);
         for (AcknowledgeTopic topic : request.topics()) {
             for (AcknowledgePartition partition : topic.partitions()) {
                 Target target = new Target(topic.topicId(), partition.partitionIndex());
                 for (AcknowledgementBatch batch : partition.acknowledgementBatches()) {
-                    said.add(target, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes(), renewing);
+                    acknowledgements.add(
+                            target, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes(), renewing);
                 }
             }
         }
-        return said.ask(bus, groupId, memberId).map(errors -> {
+        return acknowledgements.ask(bus, groupId, memberId).map(errors -> {
             if (request.shareSessionEpoch() == ShareSessions.CLOSING_EPOCH) {
                 sessions.close(groupId, memberId);
             }

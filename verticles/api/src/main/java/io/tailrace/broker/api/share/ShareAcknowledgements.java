@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What one request says of records: gathered, asked, and what became of it by partition. */
+/**
+ * Collects the acknowledgements of one request, sends them to the shard, and returns an error code for each partition.
+ */
 final class ShareAcknowledgements {
 
-    private final Map<ShareSession.Target, List<Acknowledgement>> said = new LinkedHashMap<>();
+    private final Map<ShareSession.Target, List<Acknowledgement>> acknowledgements = new LinkedHashMap<>();
     private final Map<ShareSession.Target, Errors> errors = new LinkedHashMap<>();
     private final ShareTargets targets;
 
@@ -26,7 +28,7 @@ final class ShareAcknowledgements {
         this.targets = targets;
     }
 
-    /** One range, with one type for all or one for each. */
+    /** Adds an offset range. {@code types} has one entry for the whole range, or one for each offset. */
     void add(ShareSession.Target target, long first, long last, List<Byte> types, boolean renewing) {
         Errors error = targets.check(target);
         Optional<List<Acknowledgement>> read = Acknowledgement.of(first, last, types);
@@ -36,17 +38,17 @@ final class ShareAcknowledgements {
         }
         if (error != Errors.NONE) {
             errors.put(target, error);
-            said.remove(target);
+            acknowledgements.remove(target);
         } else if (!errors.containsKey(target)) {
-            said.computeIfAbsent(target, none -> new ArrayList<>()).addAll(read.orElseThrow());
+            acknowledgements.computeIfAbsent(target, none -> new ArrayList<>()).addAll(read.orElseThrow());
         }
     }
 
     boolean isEmpty() {
-        return said.isEmpty() && errors.isEmpty();
+        return acknowledgements.isEmpty() && errors.isEmpty();
     }
 
-    /** Whether members of the group may prolong their hold on records. */
+    /** Returns true if members of the group may renew their locks. */
     boolean mayRenew(String groupId) {
         return !"false"
                 .equals(targets.image()
@@ -55,17 +57,13 @@ final class ShareAcknowledgements {
                         .get(GroupConfigs.SHARE_RENEW_ACKNOWLEDGE_ENABLE_CONFIG));
     }
 
-    /**
-     * Has it taken in.
-     *
-     * @return by partition, when it is durable; never fails
-     */
+    /** Applies the acknowledgements. Completes with an error code by partition when they are durable; never fails. */
     Future<Map<ShareSession.Target, Errors>> ask(Bus bus, String groupId, String memberId) {
-        if (said.isEmpty()) {
+        if (acknowledgements.isEmpty()) {
             return Future.succeededFuture(errors);
         }
-        List<ShareSession.Target> asked = List.copyOf(said.keySet());
-        List<ShareCall.Said> parts = said.entrySet().stream()
+        List<ShareSession.Target> asked = List.copyOf(acknowledgements.keySet());
+        List<ShareCall.Said> parts = acknowledgements.entrySet().stream()
                 .map(each -> new ShareCall.Said(targets.key(each.getKey()), each.getValue()))
                 .toList();
         return bus.askShare(new ShareCall.Acknowledge(groupId, memberId, parts)).transform(reply -> {

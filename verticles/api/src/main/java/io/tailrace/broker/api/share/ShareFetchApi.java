@@ -38,16 +38,16 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ShareFetch, key 78, versions 1 and 2 (KIP-932, KIP-1206, KIP-1222): a member of a share group says what became of the records that it has, and gets
- * others.
+ * ShareFetch, key 78, versions 1 and 2 (KIP-932, KIP-1206, KIP-1222): a member of a share group acknowledges records
+ * and acquires new ones.
  *
- * <p>The response has whole batches, and lists the records that the member has acquired. It leaves as soon as there is
- * {@code minBytes} to read, or after {@code maxWaitMs}. A request that renews locks fetches nothing, so that its response does
- * not wait.
+ * <p>The response has whole batches, and lists the records that the member has acquired. It is sent as soon as there is
+ * {@code minBytes} to read, or after {@code maxWaitMs}. A request that renews locks fetches nothing, so that its
+ * response does not wait.
  *
  * <p>A partition that is new to the session is in the response also if it has no records.
  *
- * @param maxBytes most bytes of one response ({@code fetch.max.bytes})
+ * @param maxBytes the maximum size of one response ({@code fetch.max.bytes})
  */
 public record ShareFetchApi(
         Bus bus, MetadataView metadata, Authorizer authorizer, ShareSessions sessions, ShareRules rules, int maxBytes)
@@ -55,7 +55,7 @@ public record ShareFetchApi(
 
     private static final byte RECORD_LIMIT = 1;
 
-    /** A partition of a session in a fetch: its key, its place in the fetch, what it got. */
+    /** The estimated heap size of one session partition during a fetch: its key, its position and its result. */
     private static final long PARTITION_BYTES = 250;
 
     @Override
@@ -63,7 +63,9 @@ public record ShareFetchApi(
         return ApiKeys.SHARE_FETCH;
     }
 
-    /** A session's partitions are not in the request; those of the request are paid for with it. */
+    /**
+     * Charges for the session's partitions, which the request omits. Those in the request are charged with the request.
+     */
     @Override
     public long answerBytes(RequestContext context, ShareFetchRequestData request) {
         ShareSession session = sessions.find(text(request.groupId()), text(request.memberId()));
@@ -85,22 +87,23 @@ public record ShareFetchApi(
             return refused(Errors.GROUP_AUTHORIZATION_FAILED);
         }
         ShareTargets targets = new ShareTargets(metadata.image(), authorizer, context);
-        ShareAcknowledgements said = new ShareAcknowledgements(targets);
-        boolean renewing = request.isRenewAck() && said.mayRenew(groupId);
+        ShareAcknowledgements acknowledgements = new ShareAcknowledgements(targets);
+        boolean renewing = request.isRenewAck() && acknowledgements.mayRenew(groupId);
         List<Target> added = new ArrayList<>();
         for (FetchTopic topic : request.topics()) {
             for (FetchPartition partition : topic.partitions()) {
                 Target target = new Target(topic.topicId(), partition.partitionIndex());
                 added.add(target);
                 for (AcknowledgementBatch batch : partition.acknowledgementBatches()) {
-                    said.add(target, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes(), renewing);
+                    acknowledgements.add(
+                            target, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes(), renewing);
                 }
             }
         }
         boolean opening = request.shareSessionEpoch() == ShareSessions.OPENING_EPOCH;
         if (groupId.isEmpty()
                 || !MemberIds.isValid(memberId)
-                || (opening && !said.isEmpty())
+                || (opening && !acknowledgements.isEmpty())
                 || (request.isRenewAck() && wantsRecords(request))) {
             return refused(Errors.INVALID_REQUEST);
         }
@@ -114,13 +117,13 @@ public record ShareFetchApi(
             return refused(error);
         }
         if (request.shareSessionEpoch() == ShareSessions.CLOSING_EPOCH) {
-            return said.ask(bus, groupId, memberId).map(errors -> {
+            return acknowledgements.ask(bus, groupId, memberId).map(errors -> {
                 sessions.close(groupId, memberId);
                 return response(context, targets, errors, Map.of(), List.of(), List.of(), nothing(targets, groupId));
             });
         }
         List<Target> joined = session.update(added, forgotten(request));
-        Future<Map<Target, Errors>> acknowledged = said.ask(bus, groupId, memberId);
+        Future<Map<Target, Errors>> acknowledged = acknowledgements.ask(bus, groupId, memberId);
         if (request.isRenewAck()) {
             return acknowledged.map(errors ->
                     response(context, targets, errors, Map.of(), joined, List.of(), nothing(targets, groupId)));

@@ -28,10 +28,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * ShareGroupHeartbeat, key 76, version 1 (KIP-932): a member of a share group joins, reports, subscribes and leaves with this one request.
+ * ShareGroupHeartbeat, key 76, version 1 (KIP-932): a member of a share group joins, stays alive, subscribes and leaves
+ * with this request.
  *
- * <p>The first member to name a topic has its partitions prepared with the share coordinator, and its response waits for that for a moment: so it begins to
- * read at once, and not after further heartbeats.
+ * <p>The first heartbeat that subscribes to a topic initializes its partitions at the share coordinator. The response
+ * waits briefly for that, so that the member gets the partitions without another heartbeat.
  */
 public record ShareGroupHeartbeatApi(
         GroupCoordinators groups,
@@ -73,7 +74,7 @@ public record ShareGroupHeartbeatApi(
                         error -> Future.succeededFuture(refused(error))));
     }
 
-    /** Has partitions prepared, and asks again for the member: it may read them now. */
+    /** Initializes the partitions, and then repeats the heartbeat so that the response can assign them. */
     private Future<ShareGroupHeartbeatResponseData> prepare(
             RequestContext context, ShareGroupHeartbeatRequestData request, HeartbeatAnswer first) {
         Preparation wanted = first.toPrepare();

@@ -22,19 +22,21 @@ import org.apache.kafka.common.protocol.Errors;
 /** The position and lag of a share group in a partition. It asks other nodes on behalf of the client. */
 record ShareLags(ShareStates states, NodeApis nodes) {
 
-    /** @param lag or -1 if it is not known */
+    /**
+     * @param lag -1 if unknown
+     */
     record Progress(Errors error, long startOffset, int leaderEpoch, long lag) {}
 
     private static final short LIST_OFFSETS = 7;
     private static final long LATEST = -1;
     private static final byte READ_COMMITTED = 1;
 
-    /** Never fails. */
+    /** Returns the start offset and lag. The future never fails. */
     Future<Progress> progress(
             RequestContext context, ClusterImage image, String groupId, TopicImage topic, int partition) {
         return states.summary(new ShareKey(groupId, topic.id(), partition)).compose(summary -> {
             if (summary.error() == Errors.INVALID_REQUEST) {
-                // The group has never read it.
+                // The group has never read this partition.
                 return Future.succeededFuture(new Progress(Errors.NONE, SavedShare.UNDECIDED, 0, -1));
             }
             if (summary.error() != Errors.NONE) {
@@ -56,7 +58,7 @@ record ShareLags(ShareStates states, NodeApis nodes) {
                         0, end - summary.saved().startOffset() - summary.saved().doneCount());
     }
 
-    /** Where the log ends for this group; -1 if its leader does not say. */
+    /** Returns the end offset under the group's isolation level, or -1 if the leader does not provide it. */
     private Future<Long> end(
             RequestContext context, ClusterImage image, String groupId, TopicImage topic, int partition) {
         int leader = topic.partitions().get(partition).leader();

@@ -11,36 +11,40 @@ import io.vertx.core.Vertx;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Has the state of share-partitions initialised, and waits for a coordinator that is about to be there: its topic may have been created just now. */
+/**
+ * Initializes the state of share-partitions. Retries while the coordinator is unavailable, because its topic may have
+ * just been created.
+ */
 public record SharePreparation(Vertx vertx, ShareStates states) {
 
-    /** Shorter than clients wait for a response. */
-    private static final long PATIENCE_MS = 10_000;
+    /** Shorter than the request timeout of clients. */
+    private static final long RETRY_TIMEOUT_MS = 10_000;
 
-    private static final long AGAIN_MS = 50;
+    private static final long RETRY_BACKOFF_MS = 50;
 
-    /** Never fails. A group that has read the partition before goes on from there if {@code start} is undecided. */
+    /** Sets the start offset. If {@code start} is undecided, existing state is kept. The future never fails. */
     Future<Errors> initialise(ShareKey key, int stateEpoch, long start) {
-        return patiently(() -> states.initialise(key, stateEpoch, start), System.currentTimeMillis() + PATIENCE_MS);
+        return retryUntil(
+                () -> states.initialise(key, stateEpoch, start), System.currentTimeMillis() + RETRY_TIMEOUT_MS);
     }
 
-    /** The same for a group that is to forget how far it was. */
-    Future<Errors> beginAnew(ShareKey key, int stateEpoch, long start) {
+    /** Resets the group's start offset, and discards existing state even if {@code start} is undecided. */
+    Future<Errors> reset(ShareKey key, int stateEpoch, long start) {
         if (start != SavedShare.UNDECIDED) {
             return initialise(key, stateEpoch, start);
         }
-        return patiently(() -> states.delete(key), System.currentTimeMillis() + PATIENCE_MS)
+        return retryUntil(() -> states.delete(key), System.currentTimeMillis() + RETRY_TIMEOUT_MS)
                 .compose(error ->
                         error == Errors.NONE ? initialise(key, stateEpoch, start) : Future.succeededFuture(error));
     }
 
-    private Future<Errors> patiently(Supplier<Future<ShareStateAnswer>> ask, long untilMs) {
+    private Future<Errors> retryUntil(Supplier<Future<ShareStateAnswer>> ask, long untilMs) {
         return ask.get().compose(answer -> {
             if (!ShareStates.isPassing(answer.error()) || System.currentTimeMillis() >= untilMs) {
                 return Future.succeededFuture(answer.error());
             }
             Promise<Errors> later = Promise.promise();
-            vertx.setTimer(AGAIN_MS, rang -> patiently(ask, untilMs).onComplete(later));
+            vertx.setTimer(RETRY_BACKOFF_MS, rang -> retryUntil(ask, untilMs).onComplete(later));
             return later.future();
         });
     }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.Uuid;
  */
 final class ShareSession {
 
-    /** A partition as members name it. */
+    /** A partition, identified by topic id as in requests. */
     record Target(Uuid topicId, int partition) {}
 
     private static final long STALE_MS = 60_000;
@@ -25,7 +25,9 @@ final class ShareSession {
     private int nextEpoch = 1;
     private long usedMs = System.currentTimeMillis();
 
-    /** @param connectionId its end is the session's */
+    /**
+     * @param connectionId the session ends when this connection closes
+     */
     ShareSession(long connectionId) {
         this.connectionId = connectionId;
     }
@@ -34,7 +36,7 @@ final class ShareSession {
         return connectionId;
     }
 
-    /** Takes the next request if it has the epoch that is expected. After the greatest comes 1: 0 opens a session. */
+    /** Accepts a request if it has the expected epoch. The epoch wraps around to 1, because 0 opens a session. */
     synchronized boolean advance(int epoch) {
         usedMs = System.currentTimeMillis();
         if (epoch != nextEpoch) {
@@ -52,7 +54,7 @@ final class ShareSession {
         return connectionId < 0 && nowMs - usedMs > STALE_MS;
     }
 
-    /** Returns the partitions that it did not have before. */
+    /** Adds and removes partitions. Returns those that are new to the session. */
     synchronized List<Target> update(Collection<Target> added, Collection<Target> forgotten) {
         List<Target> joined = added.stream().filter(targets::add).toList();
         targets.removeAll(forgotten);

@@ -33,13 +33,17 @@ public final class ShareSessions {
     private final int slots;
     private final Map<Member, ShareSession> sessions = new HashMap<>();
 
-    /** @param slots most sessions at once */
+    /**
+     * @param slots the maximum number of sessions
+     */
     public ShareSessions(Bus bus, int slots) {
         this.bus = bus;
         this.slots = slots;
     }
 
-    /** Opens a session in place of an older one; null if there are too many. What the member holds stays with it. */
+    /**
+     * Opens a session, replacing the member's old one; the member keeps its locks. Returns null if the cache is full.
+     */
     synchronized @Nullable ShareSession open(String groupId, String memberId, long connectionId) {
         Member member = new Member(groupId, memberId);
         if (sessions.size() >= slots && !sessions.containsKey(member)) {
@@ -58,7 +62,7 @@ public final class ShareSessions {
         return sessions.get(new Member(groupId, memberId));
     }
 
-    /** Why a session does not take a request of this epoch; NONE if it does. */
+    /** Validates the request's epoch and advances the session. Returns NONE on success. */
     Errors advance(@Nullable ShareSession session, int epoch) {
         if (session == null) {
             return Errors.SHARE_SESSION_NOT_FOUND;
@@ -66,7 +70,7 @@ public final class ShareSessions {
         return epoch == CLOSING_EPOCH || session.advance(epoch) ? Errors.NONE : Errors.INVALID_SHARE_SESSION_EPOCH;
     }
 
-    /** The member says that it is done. */
+    /** Closes the session at the member's request, and releases its locks. */
     void close(String groupId, String memberId) {
         synchronized (this) {
             sessions.remove(new Member(groupId, memberId));
@@ -88,6 +92,7 @@ public final class ShareSessions {
 
     private void release(String groupId, String memberId) {
         bus.askShare(new ShareCall.Release(groupId, memberId))
-                .onFailure(lost -> LOG.debug("group={} member={}: locks end by themselves", groupId, memberId, lost));
+                .onFailure(lost -> LOG.debug(
+                        "group={} member={}: could not release the locks; they will expire", groupId, memberId, lost));
     }
 }

@@ -14,7 +14,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The partitions that a member of a share group names in one request: whether they are there, and whether it may read them. */
+/** Checks that the partitions of a share request exist, and that the member may read them. */
 final class ShareTargets {
 
     private final ClusterImage image;
@@ -32,7 +32,7 @@ final class ShareTargets {
         return image;
     }
 
-    /** NONE if the partition can be asked for. */
+    /** Returns NONE if the partition exists and the member may read it. */
     Errors check(ShareSession.Target target) {
         Optional<TopicImage> topic = image.topic(target.topicId());
         if (topic.isEmpty()) {
@@ -53,7 +53,7 @@ final class ShareTargets {
                 : Errors.UNKNOWN_TOPIC_OR_PARTITION;
     }
 
-    /** Of a partition that was checked. */
+    /** Returns the key of a partition that has passed {@link #check}. */
     PartitionKey key(ShareSession.Target target) {
         return PartitionKey.of(image.topic(target.topicId()).orElseThrow(), target.partition());
     }

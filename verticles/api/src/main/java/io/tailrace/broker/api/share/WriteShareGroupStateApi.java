@@ -21,7 +21,10 @@ import org.apache.kafka.common.message.WriteShareGroupStateResponseData.WriteSta
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** WriteShareGroupState, key 85, versions 0 and 1: the leader of a partition saves the progress of a share group. For nodes. */
+/**
+ * WriteShareGroupState, key 85, versions 0 and 1: the leader of a partition saves the progress of a share group. Sent
+ * between nodes.
+ */
 public record WriteShareGroupStateApi(ShareStates states, Authorizer authorizer)
         implements KafkaApi<WriteShareGroupStateRequestData> {
 
@@ -32,7 +35,7 @@ public record WriteShareGroupStateApi(ShareStates states, Authorizer authorizer)
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, WriteShareGroupStateRequestData request) {
-        NodesOnly asker = new NodesOnly(states, authorizer, context);
+        ShareStateAccess asker = new ShareStateAccess(states, authorizer, context);
         WriteShareGroupStateResponseData response = new WriteShareGroupStateResponseData();
         List<Future<?>> answers = new ArrayList<>();
         for (WriteStateData topic : request.topics()) {
@@ -62,6 +65,6 @@ public record WriteShareGroupStateApi(ShareStates states, Authorizer authorizer)
     }
 
     private static void fill(PartitionResult result, ShareStateAnswer answer) {
-        result.setErrorCode(answer.error().code()).setErrorMessage(NodesOnly.message(answer));
+        result.setErrorCode(answer.error().code()).setErrorMessage(ShareStateAccess.message(answer));
     }
 }

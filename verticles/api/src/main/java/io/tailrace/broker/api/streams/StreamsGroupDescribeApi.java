@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class StreamsGroupDescribeApi implements KafkaApi<StreamsGroupDescribeRequestData> {
 
-    // Of a topology description that was asked for.
+    // Values of the response's topology description status.
     private static final byte NOT_STORED = 1;
     private static final byte AVAILABLE = 3;
 

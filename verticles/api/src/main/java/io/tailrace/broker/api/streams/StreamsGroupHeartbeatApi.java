@@ -40,7 +40,7 @@ public record StreamsGroupHeartbeatApi(
         implements KafkaApi<StreamsGroupHeartbeatRequestData> {
 
     /** The heartbeat interval after a member's topics were created, so that it gets its tasks soon. */
-    private static final int SOON_MS = 100;
+    private static final int SHORT_INTERVAL_MS = 100;
 
     @Override
     public ApiKeys key() {
@@ -90,7 +90,7 @@ public record StreamsGroupHeartbeatApi(
         }
         return topics.create(context, answer.missingTopics()).map(problem -> {
             if (problem.isEmpty()) {
-                return response.setHeartbeatIntervalMs(Math.min(SOON_MS, response.heartbeatIntervalMs()));
+                return response.setHeartbeatIntervalMs(Math.min(SHORT_INTERVAL_MS, response.heartbeatIntervalMs()));
             }
             response.status().stream()
                     .filter(status -> status.statusCode() == StreamsStatus.Code.MISSING_INTERNAL_TOPICS.number())

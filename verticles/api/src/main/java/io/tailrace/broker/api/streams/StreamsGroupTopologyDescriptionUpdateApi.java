@@ -17,8 +17,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * StreamsGroupTopologyDescriptionUpdate, key 93, version 0 (KIP-1331): a member sends it when the response to its heartbeat asked for it. The
- * coordinator keeps the description while it is the coordinator, and then the next one asks.
+ * StreamsGroupTopologyDescriptionUpdate, key 93, version 0 (KIP-1331): a member sends it when the response to its
+ * heartbeat asked for it. The coordinator keeps the description in memory; a new coordinator requests it again.
  */
 public record StreamsGroupTopologyDescriptionUpdateApi(
         GroupCoordinators groups, MetadataView metadata, Authorizer authorizer)

@@ -27,7 +27,7 @@ public record StreamsTopics(ControllerClient controller, Authorizer authorizer) 
 
     private static final long CREATION_TIMEOUT_MS = 10_000;
 
-    /** Creates them all, as far as possible; the answer says, for people, what was not possible, and is empty if all are there. */
+    /** Creates as many of the topics as possible. Returns a message about those that failed, or an empty string. */
     Future<String> create(RequestContext context, List<TopicSpec> topics) {
         Permissions sender = new Permissions(authorizer, context);
         boolean all = sender.onCluster(AclOperation.CREATE);
@@ -62,7 +62,7 @@ public record StreamsTopics(ControllerClient controller, Authorizer authorizer) 
                 configs);
     }
 
-    /** One that is there already was created by another member. */
+    /** Ignores TOPIC_ALREADY_EXISTS, because another member has created that topic. */
     private static String failures(TopicsCreated created) {
         return created.topics().stream()
                 .filter(topic -> !topic.outcome().isOk() && topic.outcome().error() != Errors.TOPIC_ALREADY_EXISTS)

@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** What one member gets by one request. */
-final class Taking {
+/** Acquires records for one fetch of one member. */
+final class Acquisition {
 
-    /** From how many deliveries on a range is suspected of killing its consumers, if the limit allows for many. */
-    private static final int FIRST_SUSPICION = 2;
+    /** The minimum delivery count at which a range is suspected of crashing its consumers, and is split. */
+    private static final int MIN_SUSPECT_DELIVERIES = 2;
 
     private final List<AcquiredRecords> taken = new ArrayList<>();
     private final InFlightRanges ranges;
@@ -22,7 +22,7 @@ final class Taking {
     private long room;
 
     /** @param giveUp receives records that were already delivered too often */
-    Taking(
+    Acquisition(
             InFlightRanges ranges,
             Consumer<InFlight> giveUp,
             String member,
@@ -40,7 +40,7 @@ final class Taking {
         this.untilMs = nowMs + limits.lockMs();
     }
 
-    /** In order. */
+    /** Returns the acquired records, in offset order. */
     List<AcquiredRecords> taken() {
         return taken;
     }
@@ -54,7 +54,7 @@ final class Taking {
         for (InFlight range : batch) {
             if (range.isReady() && !(exact && isDone())) {
                 if (range.deliveries() >= limits.deliveries()) {
-                    // The limit was higher when they came back.
+                    // The delivery limit was lowered after these records were released.
                     giveUp.accept(range);
                 } else if (!take(range)) {
                     return;
@@ -63,7 +63,7 @@ final class Taking {
         }
     }
 
-    /** @return whether the member may have more */
+    /** Returns true if the member may acquire more records. */
     private boolean take(InFlight range) {
         long portion = portion(range);
         boolean suspect = portion < range.size() || range.deliveries() + 1 >= limits.deliveries();
@@ -98,7 +98,7 @@ final class Taking {
      * its neighbours. So failed records go out in ever smaller parts, and alone the last time.
      */
     private long portion(InFlight range) {
-        int suspicion = Math.max(FIRST_SUSPICION, limits.deliveries() / 2);
+        int suspicion = Math.max(MIN_SUSPECT_DELIVERIES, limits.deliveries() / 2);
         if (range.deliveries() > 0 && range.deliveries() + 1 >= limits.deliveries()) {
             return 1;
         }

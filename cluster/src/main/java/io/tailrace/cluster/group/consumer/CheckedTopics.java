@@ -4,12 +4,13 @@ package io.tailrace.cluster.group.consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which topics a group was last decided on, so that a heartbeat without news costs no look at them. Topics are compared by identity: the
- * same object says the same. Soft: forgotten with the coordinator and when a write is refused, which only makes the next heartbeat look.
+ * Remembers which version of the topics a group has last checked, so that most heartbeats can skip the check. Versions
+ * are compared by identity. Not replicated: after a change of coordinator or a rejected write, the next heartbeat
+ * checks again.
  */
-final class Seen {
+final class CheckedTopics {
 
-    /** How often at most patterns are resolved because topics came or went; Kafka's constant. */
+    /** The minimum interval between pattern refreshes that topic changes cause. Same as in Kafka. */
     private static final long MIN_REGEX_INTERVAL_MS = 10_000;
 
     private @Nullable Object topics;

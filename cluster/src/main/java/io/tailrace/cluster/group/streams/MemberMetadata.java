@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint where the process answers queries of its state; null if it does not
  * @param tags that the user gave the process
  */
-record MemberTraits(
+record MemberMetadata(
         @Nullable String instanceId,
         @Nullable String rackId,
         String clientId,
@@ -28,19 +28,18 @@ record MemberTraits(
         @Nullable Endpoint endpoint,
         SortedMap<String, String> tags) {
 
-    /** Of a member that has said nothing yet. */
-    static final MemberTraits NONE =
-            new MemberTraits(null, null, "", "", -1, -1, "", null, Collections.emptySortedMap());
+    /** The traits of a new member before its first heartbeat is applied. */
+    static final MemberMetadata NONE =
+            new MemberMetadata(null, null, "", "", -1, -1, "", null, Collections.emptySortedMap());
 
-    MemberTraits {
+    MemberMetadata {
         tags = Collections.unmodifiableSortedMap(new TreeMap<>(tags));
     }
 
-    /** A host and a port. */
     record Endpoint(String host, int port) {}
 
     /** These traits with the changes of a heartbeat; the same object if there are none. */
-    MemberTraits updated(Heartbeat beat) {
+    MemberMetadata updated(Heartbeat beat) {
         StreamsGroupHeartbeatRequestData request = beat.request();
         SortedMap<String, String> nextTags = tags;
         if (request.clientTags() != null) {
@@ -49,7 +48,7 @@ record MemberTraits(
                 nextTags.put(tag.key(), tag.value());
             }
         }
-        MemberTraits next = new MemberTraits(
+        MemberMetadata next = new MemberMetadata(
                 orElse(request.instanceId(), instanceId),
                 orElse(request.rackId(), rackId),
                 beat.client().id(),
@@ -66,7 +65,7 @@ record MemberTraits(
         return next.equals(this) ? this : next;
     }
 
-    private static @Nullable String orElse(@Nullable String said, @Nullable String known) {
-        return said == null ? known : said;
+    private static @Nullable String orElse(@Nullable String reported, @Nullable String known) {
+        return reported == null ? known : reported;
     }
 }

@@ -15,12 +15,12 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /** Passes one request about the state of share groups to this node's coordinator, if the sender has CLUSTER_ACTION. */
-final class NodesOnly {
+final class ShareStateAccess {
 
     private final ShareStates states;
     private final boolean allowed;
 
-    NodesOnly(ShareStates states, Authorizer authorizer, RequestContext context) {
+    ShareStateAccess(ShareStates states, Authorizer authorizer, RequestContext context) {
         this.states = states;
         this.allowed =
                 authorizer.allows(context, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
