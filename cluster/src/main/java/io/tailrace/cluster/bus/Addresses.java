@@ -21,83 +21,95 @@ public final class Addresses {
 
     private static final String BACKUP = "backup.";
 
-    /** All that is clustered, each with a node's id behind it. */
+    /** The prefixes of all clustered addresses. The node id follows the prefix. */
     private static final List<String> CLUSTERED =
             List.of(CONTROLLER, GATEWAY, PRESENCE, SIGNALS, AUDIENCE, SCHEMAS, BACKUP);
 
     private Addresses() {}
 
-    /** The partition-log shard: takes {@link LogRequest}. Local. */
+    /** Returns the local address of a log shard, which takes {@link LogRequest}. */
     public static String log(int node, int shard) {
         return "log." + node + '.' + shard;
     }
 
-    /** The group-coordination shard. Local. */
+    /** Returns the local address of a group coordinator shard. */
     public static String group(int node, int shard) {
         return "group." + node + '.' + shard;
     }
 
-    /** The transaction coordinators of a log shard's partitions: takes {@link TransactionCall}. Local. */
+    /** Returns the local address of a shard's transaction coordinators, which take {@link TransactionCall}. */
     public static String transaction(int node, int shard) {
         return "transaction." + node + '.' + shard;
     }
 
-    /** What share groups read here: takes {@link ShareCall}. Local. */
+    /** The shard that serves the share fetches of this node's partitions: takes {@link ShareCall}. Local. */
     public static String share(int node, int shard) {
         return "share." + node + '.' + shard;
     }
 
-    /** The coordinators of a node that keep the state of share groups: takes {@link ShareStateCall}. Local. */
+    /** Returns the local address of a node's share coordinators, which take {@link ShareStateCall}. */
     public static String shareState(int node) {
         return "share-state." + node;
     }
 
-    /** Where a node answers Kafka's APIs to other parts of itself: takes {@link ApiCall}. Local. */
+    /** The address at which other parts of a node call its Kafka APIs: takes {@link ApiCall}. Local. */
     public static String api(int node) {
         return "api." + node;
     }
 
-    /** Where a node answers the gateways of other nodes. Clustered. */
+    /** Returns the clustered address at which a node serves the gateways of other nodes. */
     public static String gateway(int node) {
         return GATEWAY + node;
     }
 
-    /** Where a node learns which subscribers of other nodes are present. Clustered; nodes of releases before it have no such address. */
+    /**
+     * Returns the clustered address at which a node learns which subscribers of other nodes are present. Earlier
+     * releases lack it.
+     */
     public static String presence(int node) {
         return PRESENCE + node;
     }
 
-    /** Where a node receives the signals of pages at other nodes. Clustered; earlier releases have no such address. */
+    /**
+     * Returns the clustered address at which a node receives the signals of browsers at other nodes. Earlier releases
+     * lack it.
+     */
     public static String signals(int node) {
         return SIGNALS + node;
     }
 
-    /** Where a node reports its connected pages. Clustered; earlier releases have no such address. */
+    /** Returns the clustered address at which a node reports its connected browsers. Earlier releases lack it. */
     public static String audience(int node) {
         return AUDIENCE + node;
     }
 
-    /** Where the leader of {@code _schemas} takes changes to the registry. Clustered; nodes of releases before it have no such address. */
+    /**
+     * Returns the clustered address at which the leader of {@code _schemas} accepts registry changes. Earlier releases
+     * lack it.
+     */
     public static String schemas(int node) {
         return SCHEMAS + node;
     }
 
-    /** Where a node with a backup answers the controller's node. Clustered; earlier releases have no such address. */
+    /**
+     * Returns the clustered address at which a node with a backup serves the controller's node. Earlier releases lack
+     * it.
+     */
     public static String backup(int node) {
         return BACKUP + node;
     }
 
-    /** Where a node takes commands for the controller, should it be it. Clustered. */
+    /** The address for controller requests, which the node serves while it is the controller. Clustered. */
     public static String controller(int node) {
         return CONTROLLER + node;
     }
 
-    /** Every clustered address of a node. */
+    /** Returns all clustered addresses of a node. */
     public static List<String> clustered(int node) {
         return CLUSTERED.stream().map(family -> family + node).toList();
     }
 
-    /** The node that a clustered address names; empty for any other text. */
+    /** Returns the node that a clustered address names; empty for any other text. */
     public static OptionalInt nodeOf(String address) {
         for (String family : CLUSTERED) {
             if (address.startsWith(family)) {

@@ -5,13 +5,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
- * A request of Kafka's own that did not come over a Kafka connection, at {@link Addresses#api}: the gateway's, for its administration pages.
- * Answered with the response of the API, as a client with this principal would get it; so there is one implementation of each operation, and
- * one place where it is authorised.
+ * A Kafka request from inside the node, such as from the gateway's admin pages, sent to {@link Addresses#api}. The
+ * reply is the response that a client with this principal would get. So each operation has one implementation and is
+ * authorized in one place.
  *
- * @param host where the asker sits, for the authoriser
- * @param clientId as Kafka's clients name themselves; empty for none
- * @param version of the API; what does not exist in it is not in the request
- * @param request must not be changed any more
+ * @param host the caller's address, for the authorizer
+ * @param clientId empty for none
+ * @param version the API version; the request must not set fields that this version lacks
+ * @param request must not be changed after it is sent
  */
 public record ApiCall(KafkaPrincipal principal, String host, String clientId, short version, ApiMessage request) {}

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Appends batches to partitions that this node leads.
  *
- * <p><b>Buffers.</b> The shard writes offsets, leader epoch and, where the topic says so, timestamps into the batch headers, in place. The
- * sender must not touch the bytes until the reply. They are not read after the reply.
+ * <p><b>Buffers.</b> The shard writes offsets, leader epoch and, where the topic says so, timestamps into the batch
+ * headers, in place. The sender must not touch the bytes until the reply. They are not read after the reply.
  *
- * <p><b>When the reply comes.</b> acks=0: when the batches are written, without waiting for the disk. acks=1: when they count as durable here
- * under the topic's flush settings. acks=-1: when the high watermark has passed them, or {@code deadlineMs} is over
- * (REQUEST_TIMED_OUT; the batches stay). The reply waits for the slowest partition.
+ * <p><b>When the reply comes.</b> acks=0: when the batches are written, without waiting for the disk. acks=1: when they
+ * count as durable here under the topic's flush settings. acks=-1: when the high watermark has passed them, or
+ * {@code deadlineMs} is over (REQUEST_TIMED_OUT; the batches stay). The reply waits for the slowest partition.
  *
  * @param acks 0, 1 or -1
  * @param deadlineMs until when to wait for replication, milliseconds since the epoch
@@ -44,7 +44,10 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
     public enum Origin {
         /** A client: no control batches; full validation. */
         CLIENT,
-        /** The gateway, for a page: as a client, but its records may come again in other batches. */
+        /**
+         * The gateway, for a browser. Checked like a client, but a retry may put the same records into different
+         * batches.
+         */
         GATEWAY,
         /** A coordinator of this cluster: control batches and internal topics are allowed. */
         COORDINATOR,
@@ -55,12 +58,13 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
     /**
      * The batches for one partition.
      *
-     * @param leaderEpoch the epoch the sender believes in, or -1 for whatever is current
+     * @param leaderEpoch the epoch that the sender expects, or -1 to skip the check
      * @param records one or more whole batches, from position to limit
-     * @param terms what is known of the transaction that the batches are part of, or end; with the guard from {@link BeginVerification}, if the coordinator has
-     *     confirmed the transaction since
-     * @param earlierError the error of an earlier batch of this producer that was rejected before it reached the shard, or NONE
-     * @param facts what was found in the one batch; null if it has not been read
+     * @param terms the transaction that the batches belong to or end, with the guard from {@link BeginVerification} if
+     *     the coordinator has confirmed it
+     * @param earlierError the error of an earlier batch of this producer that was rejected before it reached the shard,
+     *     or NONE
+     * @param facts the result of scanning the single batch; null if it has not been scanned
      */
     public record Part(
             PartitionKey partition,
@@ -95,13 +99,13 @@ public record Append(Origin origin, short acks, long deadlineMs, List<Part> part
     public record Reply(List<Result> results) {}
 
     /**
-     * What became of one part.
+     * The result for one part.
      *
      * @param baseOffset of the first batch, or -1
      * @param logAppendTimeMs the time the broker stamped, or -1 if the producer's timestamps were kept
      * @param logStartOffset or -1
      * @param recordErrors which records were at fault (KIP-467); empty unless {@code error} is about records
-     * @param message for people; null without one
+     * @param message the error message, or null
      */
     public record Result(
             Errors error,

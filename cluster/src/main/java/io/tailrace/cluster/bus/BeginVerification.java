@@ -5,22 +5,23 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Sent before a transactional batch is appended (KIP-890). If it is the first of its transaction here, the coordinator must
- * confirm that the transaction is ongoing. Otherwise a late batch would open a transaction that never ends.
+ * Sent before a transactional batch is appended (KIP-890). If it is the first of its transaction here, the coordinator
+ * must confirm that the transaction is ongoing. Otherwise a late batch would open a transaction that never ends.
  *
- * <p>Only where transactions of a producer share its epoch. Else a late batch has a stale one.
+ * <p>Only needed if a producer's transactions share one epoch. Otherwise a late batch has a stale epoch.
  */
 public record BeginVerification(List<Part> parts) implements LogRequest<BeginVerification.Reply> {
 
-    /** What the batch says of itself. */
+    /** The producer fields from the header of one batch. */
     public record Part(PartitionKey partition, long producerId, short producerEpoch, int baseSequence) {}
 
     /** @param starts one per part, in order */
     public record Reply(List<Start> starts) {}
 
     /**
-     * @param refusal why the batch cannot be appended now; NONE if it can
-     * @param guard to be passed with the {@link Append} once the coordinator has confirmed; 0 if that need not be asked, as the transaction is known here already
+     * @param refusal the reason why the batch cannot be appended now, or NONE
+     * @param guard the value to pass with the {@link Append} once the coordinator has confirmed the transaction; 0 if
+     *     the partition already knows it and no confirmation is needed
      */
     public record Start(Errors refusal, long guard) {
 

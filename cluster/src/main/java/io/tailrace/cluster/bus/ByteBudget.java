@@ -4,9 +4,7 @@ package io.tailrace.cluster.bus;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * How many bytes one fetch may still carry, shared by the shards that serve it. Safe from any thread.
- */
+/** The remaining byte limit of one fetch, shared by the shards that serve it. Thread-safe. */
 public final class ByteBudget {
 
     private final AtomicLong left;
@@ -31,7 +29,7 @@ public final class ByteBudget {
         }
     }
 
-    /** Returns unused bytes; a negative number books what a first batch took beyond its grant. */
+    /** Returns unused bytes to the budget. A negative number charges the excess of an oversized first batch. */
     public void giveBack(long unused) {
         if (unused != 0) {
             left.addAndGet(unused);
@@ -39,8 +37,9 @@ public final class ByteBudget {
     }
 
     /**
-     * Whether the caller may return one batch larger than its grant. True for exactly one caller: the first batch of a fetch is
-     * sent whole, or a consumer would never get past it (KIP-74). A caller that finds no batch gives the claim back.
+     * Returns true if the caller may return one batch larger than its grant. True for exactly one caller: the first
+     * batch of a fetch is sent whole, or a consumer would never get past it (KIP-74). A caller that finds no batch
+     * gives the claim back.
      */
     public boolean claimFirst() {
         return !firstTaken.get() && firstTaken.compareAndSet(false, true);

@@ -7,7 +7,9 @@ import org.apache.kafka.common.protocol.Errors;
 /** Raises the log start offset (KIP-107). Never above the high watermark. */
 public record DeleteRecords(long deadlineMs, List<Part> parts) implements LogRequest<DeleteRecords.Reply> {
 
-    /** @param beforeOffset everything below goes; -1 stands for the high watermark */
+    /**
+     * @param beforeOffset records below it are deleted; -1 means the high watermark
+     */
     public record Part(PartitionKey partition, long beforeOffset) {}
 
     /** One result per part, in order. */

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What the shard holds on disk and how far it is: for DescribeLogDirs, metrics and the console. */
+/** Returns the sizes and offsets of the shard's partitions, for DescribeLogDirs, metrics and the console. */
 public record DescribePartitions() implements LogRequest<DescribePartitions.Reply> {
 
     /**
@@ -29,9 +29,9 @@ public record DescribePartitions() implements LogRequest<DescribePartitions.Repl
     public record Directory(String path, Errors error, long totalBytes, long usableBytes) {}
 
     /**
-     * What clients wrote to a partition and read from it, since it was opened on this node.
+     * The client traffic of a partition since it was opened on this node.
      *
-     * @param recordsOut computed from offsets, so records that compaction removed count too
+     * @param recordsOut computed from offsets, so it includes records that compaction removed
      */
     public record Traffic(long recordsIn, long bytesIn, long recordsOut, long bytesOut) {}
 

@@ -4,7 +4,7 @@ package io.tailrace.cluster.bus;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The producers that a partition remembers (KIP-664). */
+/** Lists the producers that partitions have state for (KIP-664). */
 public record DescribeProducers(List<PartitionKey> partitions) implements LogRequest<DescribeProducers.Reply> {
 
     /** One result per partition, in order. */

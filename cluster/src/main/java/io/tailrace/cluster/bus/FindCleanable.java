@@ -8,7 +8,7 @@ import java.util.Set;
 /**
  * Asks for the log of a shard that needs compaction most. The returned log is claimed; an unused claim does no harm.
  *
- * @param except logs that are not to be answered
+ * @param except the logs to skip
  */
 public record FindCleanable(Set<PartitionKey> except) implements LogRequest<FindCleanable.Reply> {
 

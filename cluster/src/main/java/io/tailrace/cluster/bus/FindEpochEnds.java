@@ -4,12 +4,12 @@ package io.tailrace.cluster.bus;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Where leader epochs end in the leader's log (KIP-101, KIP-279). */
+/** Finds the end offsets of leader epochs in the leader's log (KIP-101, KIP-279). */
 public record FindEpochEnds(List<Part> parts) implements LogRequest<FindEpochEnds.Reply> {
 
     /**
-     * @param currentLeaderEpoch the epoch the asker believes the leader has, or -1
-     * @param epoch the epoch asked about
+     * @param currentLeaderEpoch the leader epoch that the caller expects, or -1
+     * @param epoch the epoch whose end is requested
      */
     public record Part(PartitionKey partition, int currentLeaderEpoch, int epoch) {}
 

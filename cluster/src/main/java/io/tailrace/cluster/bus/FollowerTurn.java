@@ -9,35 +9,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of copying from one leader: brings the shard what the leader answered, and asks it what to ask next.
+ * One round of replication from one leader: passes the leader's responses to the shard, which replies with the next
+ * fetch positions.
  *
- * <p>The reply comes when all fetched records are durable here, so its positions can be reported to the leader as durable. One
- * turn for each leader at a time.
+ * <p>The reply is sent when all fetched records are durable here, so its positions can be reported as durable. Only one
+ * turn for each leader may be in flight.
  *
  * @param leaderId the node that leads the partitions
- * @param answers to positions of earlier replies; empty at first
- * @param unanswered what becomes of all other positions that were handed out
+ * @param answers the responses to positions of earlier replies; empty in the first turn
+ * @param unanswered how to treat the earlier positions that got no response
  */
 public record FollowerTurn(int leaderId, List<Answer> answers, CopySession.Unanswered unanswered)
         implements LogRequest<FollowerTurn.Reply> {
 
     /**
-     * @param answer null if none came
-     * @param records whole batches, from position to limit; the shard's from now on
+     * @param answer null if no response arrived
+     * @param records whole batches, from position to limit; ownership passes to the shard
      */
     public record Answer(
             PartitionKey partition, FetchPosition position, @Nullable FetchAnswer answer, ByteBuffer records) {}
 
     /**
-     * @param positions all to be sent to the leader at once
-     * @param retryAtMs when there may be more without anything happening, milliseconds since the epoch; Long.MAX_VALUE if never
-     * @param kept how many positions were handed out before and have no answer
+     * @param positions the positions to send to the leader now
+     * @param retryAtMs the epoch milliseconds at which a backoff ends and more positions may be ready; Long.MAX_VALUE
+     *     if never
+     * @param kept the number of earlier positions that still wait for a response
      */
     public record Reply(List<Position> positions, long retryAtMs, int kept) {}
 
     /**
-     * @param highWatermark that this node knows
-     * @param mending whether the log was corrupt and is copied again, which is not urgent
+     * @param highWatermark the high watermark known to this node
+     * @param mending true if the log was corrupt and is being copied again, which has low priority
      */
     public record Position(PartitionKey partition, FetchPosition position, long highWatermark, boolean mending) {}
 }

@@ -7,16 +7,16 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
-/** What became of a {@link GroupCall}. */
+/** The result of a {@link GroupCall}. */
 public sealed interface GroupReply {
 
     /** The coordinator answered. */
     record Answered(GroupAnswer answer) implements GroupReply {}
 
-    /** There was no coordinator to answer: not here, loading, out of reach, or the log took nothing. */
+    /** The coordinator could not answer: it is on another node, loading or unreachable, or its write failed. */
     record Refused(Errors error) implements GroupReply {}
 
-    /** The answer, known to be of this class, or the refusal, as what goes to the client. */
+    /** Maps the answer, which must have this class, or the error. */
     default <A extends GroupAnswer, T> T map(Class<A> kind, Function<A, T> answered, Function<Errors, T> refused) {
         return switch (this) {
             case Answered done -> answered.apply(kind.cast(done.answer()));
@@ -24,7 +24,10 @@ public sealed interface GroupReply {
         };
     }
 
-    /** The response of Kafka's protocol, known to be of this class, or the response that {@code refused} makes of the error. */
+    /**
+     * Returns the response of Kafka's protocol, known to be of this class, or the response that {@code refused} makes
+     * of the error.
+     */
     default <R extends Message> R response(Class<R> type, Function<Errors, R> refused) {
         return map(KafkaResponse.class, answer -> type.cast(answer.message()), refused);
     }

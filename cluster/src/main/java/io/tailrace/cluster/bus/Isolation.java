@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.bus;
 
-/** How far a reader may see. */
+/** The offset up to which a reader may read. */
 public enum Isolation {
-    /** To the end of the log: followers. */
+    /** Up to the end of the log, for followers. */
     LOG_END,
-    /** To the high watermark. */
+    /** Up to the high watermark. */
     READ_UNCOMMITTED,
-    /** To the last stable offset, aborted transactions named. */
+    /** Up to the last stable offset. The result lists the aborted transactions. */
     READ_COMMITTED
 }

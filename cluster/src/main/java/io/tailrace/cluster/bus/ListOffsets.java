@@ -7,7 +7,9 @@ import org.apache.kafka.common.protocol.Errors;
 /** Finds offsets by timestamp, or one of Kafka's special timestamps (-1 latest, -2 earliest, -3 of the greatest timestamp, and so on). */
 public record ListOffsets(Isolation isolation, List<Part> parts) implements LogRequest<ListOffsets.Reply> {
 
-    /** @param leaderEpoch the epoch the asker believes in, or -1 */
+    /**
+     * @param leaderEpoch the epoch that the caller expects, or -1
+     */
     public record Part(PartitionKey partition, int leaderEpoch, long timestamp) {}
 
     /** One result per part, in order. */

@@ -10,6 +10,9 @@ public record MoveLogs(List<Part> parts) implements LogRequest<MoveLogs.Reply> {
     /** @param directory path of the log directory */
     public record Part(PartitionKey partition, String directory) {}
 
-    /** One per part, in order. REPLICA_NOT_AVAILABLE: it is not here; should it come, it is made in that directory. */
+    /**
+     * One result per part, in order. REPLICA_NOT_AVAILABLE means that the replica is not here yet, and will be created
+     * in that directory.
+     */
     public record Reply(List<Errors> results) {}
 }

@@ -21,20 +21,20 @@ public record PartitionKey(Uuid topicId, String topic, int partition) {
     }
 
     /**
-     * The shard that owns a partition on a node with {@code shardCount} shards, in [0, shardCount). By name: all incarnations of a topic share
-     * a directory, and so must share the thread that writes to it. Neighbouring partitions go to neighbouring shards, so that a topic is
-     * spread evenly however few its partitions are.
+     * Returns the shard that owns a partition on a node with {@code shardCount} shards, in [0, shardCount). By name:
+     * all incarnations of a topic share a directory, and so must share the thread that writes to it. Neighbouring
+     * partitions go to neighbouring shards, so that a topic is spread evenly however few its partitions are.
      */
     public static int shard(String topic, int partition, int shardCount) {
         return Math.floorMod(topic.hashCode() + partition, shardCount);
     }
 
-    /** As {@link #shard(String, int, int)}, of this partition. */
+    /** Returns the shard of this partition; see {@link #shard(String, int, int)}. */
     public int shard(int shardCount) {
         return shard(topic, partition, shardCount);
     }
 
-    /** This partition as the image has it; empty if the image lacks it. */
+    /** Looks this partition up in an image. */
     public Optional<PartitionImage> in(ClusterImage image) {
         return image.topic(topicId)
                 .filter(known -> partition < known.partitions().size())
@@ -45,7 +45,7 @@ public record PartitionKey(Uuid topicId, String topic, int partition) {
         return new TopicPartition(topic, partition);
     }
 
-    /** Topic ids are random already. */
+    /** Half of the topic id suffices, because ids are random. */
     @Override
     public int hashCode() {
         return Long.hashCode(topicId.getLeastSignificantBits()) * 31 + partition;

@@ -8,17 +8,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads batches, waiting until the gate opens or {@code deadlineMs} is over. Waiting costs neither a timer nor a poll: the append that brings
- * the bytes completes the read.
+ * Reads batches, and waits until the gate opens or {@code deadlineMs} has passed. Waiting needs neither a timer nor
+ * polling, because the append that supplies the bytes completes the read.
  *
- * <p>Batches come whole: the one that holds the offset asked for is the first, though it may begin before it. A request with no part wrong
- * and not enough bytes waits; an error, a diverging epoch or a gate opened elsewhere answers at once.
+ * <p>Batches are returned whole, so the first one may begin before the requested offset. An error, a diverging epoch or
+ * a gate that another shard has opened ends the wait at once.
  *
- * @param deadlineMs milliseconds since the epoch; in the past for a read that does not wait
+ * @param deadlineMs in epoch milliseconds; in the past for a read that does not wait
  * @param gate shared by all shards of one fetch
  * @param budget shared by all shards of one fetch
  * @param follower the replica that reads; null for a consumer
- * @param fromAnyReplica whether a replica that follows may answer too (KIP-392), with what it knows to be committed
+ * @param fromAnyReplica true if a follower may serve the read, up to its high watermark (KIP-392)
  */
 public record Read(
         Isolation isolation,
@@ -30,41 +30,41 @@ public record Read(
         boolean fromAnyReplica)
         implements LogRequest<Read.Reply> {
 
-    /** The same, of other parts. */
+    /** Returns a copy with other parts. */
     public Read of(List<Part> others) {
         return new Read(isolation, deadlineMs, gate, budget, others, follower, fromAnyReplica);
     }
 
-    /** Whether a follower reads in a session. */
+    /** Returns true if a follower reads in a session. */
     public boolean isInSession() {
         return follower != null && follower.fetch() != null;
     }
 
-    /** By a consumer, of the leader. */
+    /** Creates a consumer's read from the leader. */
     public Read(Isolation isolation, long deadlineMs, ReadGate gate, ByteBudget budget, List<Part> parts) {
         this(isolation, deadlineMs, gate, budget, parts, null, false);
     }
 
     /**
-     * A replica that reads to copy: its offsets say what it has written and synced.
+     * The follower that fetches. Its offsets report how much it has written and synced.
      *
-     * @param fetch of the follower's session; null outside of one. In a session the parts are only the changed positions, the
-     *     reply has all new data, and every shard is asked
+     * @param fetch identifies the fetch in the follower's session; null without a session. In a session the parts are
+     *     only the changed positions, the reply has all new data, and every shard is asked
      */
     public record Follower(int nodeId, long brokerEpoch, @Nullable FetchNumber fetch) {
 
-        /** Of one partition in an answer, so that none keeps the others waiting. */
+        /** The maximum bytes of one partition in a response, so that no partition starves the others. */
         public static final int MAX_PARTITION_BYTES = 1 << 20;
     }
 
     /**
-     * @param maxBytes of records; {@link #HELD_BACK} for none at all, not even a first batch
-     * @param leaderEpoch the epoch the reader believes in, or -1
-     * @param lastFetchedEpoch the epoch of the last record the reader has, or -1; asks for a check of divergence (KIP-595)
-     * @param logStartOffset where the log of a reading replica starts; -1 for a consumer. If the leader's log starts later, the
+     * @param maxBytes the maximum size of the records; {@link #HELD_BACK} for none, not even a first batch
+     * @param leaderEpoch the epoch that the reader expects, or -1
+     * @param lastFetchedEpoch the epoch of the reader's last record, for the divergence check (KIP-595), or -1
+     * @param logStartOffset a follower's log start offset, or -1 for a consumer. If the leader's log starts later, the
      *     read is answered at once
-     * @param highWatermark that a replica knows; -1 for a consumer
-     * @param syncedOffset the end of what is on a replica's disk
+     * @param highWatermark the high watermark known to a follower, or -1 for a consumer
+     * @param syncedOffset the end offset of a follower's durable records
      */
     public record Part(
             PartitionKey partition,
@@ -76,7 +76,10 @@ public record Read(
             long highWatermark,
             long syncedOffset) {
 
-        /** The reader's position is taken in, and it hears all but the records: they are throttled. */
+        /**
+         * The {@code maxBytes} of a throttled partition. The position is recorded and the offsets are returned, but no
+         * records.
+         */
         public static final int HELD_BACK = -1;
 
         /** For a replica that has synced its whole log. */
@@ -99,7 +102,7 @@ public record Read(
                     fetchOffset);
         }
 
-        /** Of a reader that is no replica. */
+        /** Creates a consumer's part. */
         public Part(PartitionKey partition, long fetchOffset, int maxBytes, int leaderEpoch, int lastFetchedEpoch) {
             this(partition, fetchOffset, maxBytes, leaderEpoch, lastFetchedEpoch, -1, -1);
         }
@@ -162,6 +165,6 @@ public record Read(
 
     public record AbortedTransaction(long producerId, long firstOffset) {}
 
-    /** The largest epoch the leader has that is not above the reader's last, and where it ends (exclusive). */
+    /** The leader's largest epoch that is not above the reader's last epoch, and its exclusive end offset. */
     public record Divergence(int epoch, long endOffset) {}
 }

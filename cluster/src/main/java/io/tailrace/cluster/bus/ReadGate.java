@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Lets one fetch that spans several shards of a process wait for their combined {@code minBytes}.
  *
- * <p>Each shard adds the bytes that it could return. The shard that reaches the threshold opens the gate and responds. The caller then
- * releases the other shards ({@link ReleaseRead}). Bytes are counted once, when a shard first sees them. So a gate may open early after a
- * truncation, but never late.
+ * <p>Each shard adds the bytes that it could return. The shard that reaches the threshold opens the gate and responds.
+ * The caller then releases the other shards ({@link ReleaseRead}). Bytes are counted once, when a shard first sees
+ * them. So a gate may open early after a truncation, but never late.
  *
  * <p>Thread-safe. An open gate stays open.
  */
@@ -26,7 +26,7 @@ public final class ReadGate {
         return (bytes == 0 ? missingBytes.get() : missingBytes.addAndGet(-bytes)) <= 0;
     }
 
-    /** Opens the gate whatever was counted: an error or a divergence must reach the reader at once. */
+    /** Opens the gate regardless of the byte count, because an error or a divergence must reach the reader at once. */
     public void open() {
         missingBytes.set(Long.MIN_VALUE / 2);
     }

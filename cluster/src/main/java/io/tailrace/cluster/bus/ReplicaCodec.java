@@ -14,7 +14,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The bytes of a {@link ReplicaMessage}. Big-endian; the first byte is the kind.
+ * Encodes and decodes a {@link ReplicaMessage}. Big-endian; the first byte is the kind.
  *
  * <pre>
  * 5 Fetch    follower int, broker epoch long, max wait int, max bytes int, count int,
@@ -26,23 +26,25 @@ import org.apache.kafka.common.protocol.Errors;
  *            then the records of each
  * 3 Release  follower int
  * 7 Fetch    as 5, with session long and number int before the count; each part ends with its high watermark long (52 bytes)
- * 8 Fetched  as 6; each result begins with the part that it is of, as in 5                                       (86 bytes)
+ * 8 Fetched  as 6; each result begins with the part that it answers, as in 5                                       (86 bytes)
  * 9 Fetched  the session is not known
  * 10 Fetch   count int, the synced offset long of each part, then a fetch of kind 5 or 7; only if some part is not synced to its end
  * </pre>
  *
- * <p><b>Sessions and releases.</b> A follower begins a session with a fetch of kind 5, behind which are the session long and the high watermark long of each
- * part. A leader of a release without sessions does not read these, and answers by kind 6; one that keeps the session answers by 8. Only then comes 7.
+ * <p><b>Sessions and releases.</b> A follower begins a session with a fetch of kind 5, followed by the session long and
+ * the high watermark long of each part. A leader of a release without sessions does not read these, and answers by kind
+ * 6; one that keeps the session answers by 8. Only then does the follower send kind 7.
  *
- * <p>1 was a fetch without log starts, 4 one with one thing more, 2 an answer with each result's records behind it. All that is small comes first,
- * so that records can be written from where they lie ({@link #encodeHead}). A diverging epoch of -1 with an end of -1 stands for none.
+ * <p>Kinds 1 and 4 were older fetches, and 2 an older response; do not reuse them. All fixed-size fields come first, so
+ * that records can be sent without a copy ({@link #encodeHead}). A diverging epoch of -1 with an end of -1 means no
+ * divergence.
  */
 public final class ReplicaCodec {
 
     private static final byte FETCH = 5;
     private static final byte FETCHED = 6;
     private static final byte RELEASE = 3;
-    private static final byte FETCH_ON = 7;
+    private static final byte INCREMENTAL_FETCH = 7;
     private static final byte NEWS = 8;
     private static final byte UNKNOWN_SESSION = 9;
     private static final byte FETCH_UNSYNCED = 10;
@@ -54,7 +56,7 @@ public final class ReplicaCodec {
 
     private ReplicaCodec() {}
 
-    /** The length of {@link #encode}'s result. */
+    /** Returns the size of the encoded message. */
     public static int sizeBytes(ReplicaMessage message) {
         int bytes = headBytes(message);
         if (message instanceof ReplicaMessage.Fetched fetched) {
@@ -65,7 +67,7 @@ public final class ReplicaCodec {
         return bytes;
     }
 
-    /** The length of what {@link #encodeHead} writes. */
+    /** Returns the number of bytes that {@link #encodeHead} writes. */
     public static int headBytes(ReplicaMessage message) {
         return switch (message) {
             case ReplicaMessage.Fetch it ->
@@ -97,14 +99,14 @@ public final class ReplicaCodec {
         return fetch.parts().size() * Long.BYTES + (number.number() == 0 ? Long.BYTES : NUMBER_BYTES);
     }
 
-    /** From position to limit of a buffer of its own. */
+    /** Encodes a message into a new buffer that is ready to be read. */
     public static ByteBuffer encode(ReplicaMessage message) {
         ByteBuffer bytes = ByteBuffer.allocate(sizeBytes(message));
         encode(message, bytes);
         return bytes.flip();
     }
 
-    /** Writes from the buffer's position on; {@link #sizeBytes} must be left in it. */
+    /** Encodes a message at the buffer's position. The buffer must have {@link #sizeBytes} remaining. */
     public static void encode(ReplicaMessage message, ByteBuffer bytes) {
         encodeHead(message, bytes);
         if (message instanceof ReplicaMessage.Fetched fetched) {
@@ -112,7 +114,10 @@ public final class ReplicaCodec {
         }
     }
 
-    /** Writes all but records, which are to follow in the order of the results; {@link #headBytes} must be left in the buffer. */
+    /**
+     * Encodes everything but the records, which the caller must append in the order of the results. The buffer must
+     * have {@link #headBytes} remaining.
+     */
     public static void encodeHead(ReplicaMessage message, ByteBuffer bytes) {
         switch (message) {
             case ReplicaMessage.Fetch it -> putFetch(bytes, it);
@@ -142,8 +147,8 @@ public final class ReplicaCodec {
             it.parts().forEach(part -> bytes.putLong(part.position().syncedOffset()));
         }
         FetchNumber number = it.number();
-        boolean goesOn = number != null && number.number() > 0;
-        bytes.put(goesOn ? FETCH_ON : FETCH)
+        boolean isIncremental = number != null && number.number() > 0;
+        bytes.put(isIncremental ? INCREMENTAL_FETCH : FETCH)
                 .putInt(it.followerId())
                 .putLong(it.brokerEpoch())
                 .putInt(it.maxWaitMs())
@@ -151,7 +156,7 @@ public final class ReplicaCodec {
         if (number == null) {
             bytes.putInt(it.parts().size());
             it.parts().forEach(part -> put(bytes, part));
-        } else if (goesOn) {
+        } else if (isIncremental) {
             bytes.putLong(number.session())
                     .putInt(number.number())
                     .putInt(it.parts().size());
@@ -190,15 +195,15 @@ public final class ReplicaCodec {
     }
 
     /**
-     * Reads one message, from position to limit. Records are slices of {@code bytes}.
+     * Decodes one message, from position to limit. Records are slices of {@code bytes}.
      *
-     * @throws IllegalArgumentException if these are not the bytes of a message; nothing is allocated for what is not there
+     * @throws IllegalArgumentException if the message is malformed; counts are checked before anything is allocated
      */
     public static ReplicaMessage decode(ByteBuffer bytes) {
         try {
             byte kind = bytes.get();
             return switch (kind) {
-                case FETCH, FETCH_ON -> fetch(bytes, kind == FETCH_ON);
+                case FETCH, INCREMENTAL_FETCH -> fetch(bytes, kind == INCREMENTAL_FETCH);
                 case FETCH_UNSYNCED -> unsyncedFetch(bytes);
                 case FETCHED, NEWS -> fetched(bytes, kind == NEWS);
                 case UNKNOWN_SESSION -> new ReplicaMessage.Fetched(CopySession.Outcome.UNKNOWN, List.of(), List.of());
@@ -206,7 +211,7 @@ public final class ReplicaCodec {
                 default -> throw new IllegalArgumentException("a replica message of kind " + kind + " is not known");
             };
         } catch (java.nio.BufferUnderflowException e) {
-            throw new IllegalArgumentException("the replica message is cut short", e);
+            throw new IllegalArgumentException("the replica message is truncated", e);
         }
     }
 
@@ -214,10 +219,10 @@ public final class ReplicaCodec {
         long[] synced = new long[count(bytes, Long.BYTES)];
         Arrays.setAll(synced, i -> bytes.getLong());
         byte kind = bytes.get();
-        if (kind != FETCH && kind != FETCH_ON) {
+        if (kind != FETCH && kind != INCREMENTAL_FETCH) {
             throw new IllegalArgumentException("synced offsets precede a replica message of kind " + kind);
         }
-        ReplicaMessage.Fetch fetch = fetch(bytes, kind == FETCH_ON);
+        ReplicaMessage.Fetch fetch = fetch(bytes, kind == INCREMENTAL_FETCH);
         if (fetch.parts().size() != synced.length) {
             throw new IllegalArgumentException("the fetch has " + synced.length + " synced offsets for "
                     + fetch.parts().size() + " parts");
@@ -237,16 +242,16 @@ public final class ReplicaCodec {
                 fetch.followerId(), fetch.brokerEpoch(), fetch.maxWaitMs(), fetch.maxBytes(), fetch.number(), parts);
     }
 
-    private static ReplicaMessage.Fetch fetch(ByteBuffer bytes, boolean goesOn) {
+    private static ReplicaMessage.Fetch fetch(ByteBuffer bytes, boolean isIncremental) {
         int follower = bytes.getInt();
         long brokerEpoch = bytes.getLong();
         int maxWaitMs = bytes.getInt();
         int maxBytes = bytes.getInt();
-        FetchNumber number = goesOn ? new FetchNumber(bytes.getLong(), bytes.getInt()) : null;
-        int count = count(bytes, goesOn ? PART_BYTES + Long.BYTES : PART_BYTES);
+        FetchNumber number = isIncremental ? new FetchNumber(bytes.getLong(), bytes.getInt()) : null;
+        int count = count(bytes, isIncremental ? PART_BYTES + Long.BYTES : PART_BYTES);
         ByteBuffer behind = bytes.slice(
-                bytes.position() + (goesOn ? 0 : count * PART_BYTES),
-                goesOn ? 0 : bytes.remaining() - count * PART_BYTES);
+                bytes.position() + (isIncremental ? 0 : count * PART_BYTES),
+                isIncremental ? 0 : bytes.remaining() - count * PART_BYTES);
         if (behind.hasRemaining()) {
             number = new FetchNumber(behind.getLong(), 0);
         }
@@ -255,7 +260,7 @@ public final class ReplicaCodec {
             Uuid topicId = new Uuid(bytes.getLong(), bytes.getLong());
             int partition = bytes.getInt();
             FetchPosition position = position(bytes);
-            long highWatermark = goesOn ? bytes.getLong() : number == null ? -1 : behind.getLong();
+            long highWatermark = isIncremental ? bytes.getLong() : number == null ? -1 : behind.getLong();
             parts.add(new ReplicaMessage.Part(topicId, partition, position, highWatermark));
         }
         bytes.position(bytes.position() + behind.position());

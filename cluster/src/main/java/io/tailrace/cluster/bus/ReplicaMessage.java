@@ -10,15 +10,15 @@ import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** What replicas say to each other; {@link ReplicaCodec} has the bytes. May be lost, late or double. */
+/** A message between replicas, encoded by {@link ReplicaCodec}. It may be lost, delayed or duplicated. */
 public sealed interface ReplicaMessage {
 
     /**
-     * A follower fetches all partitions that it copies from one node, or in a session only those with a new position. Answered by
-     * {@link Fetched}, at the latest after {@code maxWaitMs}.
+     * A follower fetches all partitions that it copies from one node, or in a session only those with a new position.
+     * Answered by {@link Fetched}, at the latest after {@code maxWaitMs}.
      *
      * @param followerId the node that asks
-     * @param brokerEpoch of its current start
+     * @param brokerEpoch the follower's current broker epoch
      * @param maxBytes of all records together; a first batch may be larger
      * @param number of the fetch in a session; null if the follower keeps none
      */
@@ -35,16 +35,16 @@ public sealed interface ReplicaMessage {
     record Part(Uuid topicId, int partition, FetchPosition position, long highWatermark) {}
 
     /**
-     * What a leader has for a follower.
+     * The leader's response to a {@link Fetch}.
      *
-     * @param outcome WITHOUT_SESSION: one result per part of the fetch, in order. NEWS: results of {@code parts}. UNKNOWN: nothing, as the follower has to begin
-     *     a new session
-     * @param parts as the follower sent them, in this fetch or an earlier one of the session; one per result, but none
+     * @param outcome WITHOUT_SESSION: one result per part of the fetch, in order. NEWS: one result per entry of
+     *     {@code parts}. UNKNOWN: no results, and the follower must start a new session
+     * @param parts the positions that the results answer, from this or an earlier fetch of the session; empty for
      *     WITHOUT_SESSION
      */
     record Fetched(CopySession.Outcome outcome, List<Part> parts, List<Result> results) implements ReplicaMessage {
 
-        /** To a follower that keeps no session. */
+        /** Creates a response to a follower without a session. */
         public Fetched(List<Result> results) {
             this(CopySession.Outcome.WITHOUT_SESSION, List.of(), results);
         }
@@ -53,6 +53,9 @@ public sealed interface ReplicaMessage {
     /** @param records whole batches, from position to limit; read-only for the receiver */
     record Result(FetchAnswer answer, ByteBuffer records) {}
 
-    /** The follower has something more urgent to ask: its fetch that waits is to be answered now. No answer of its own. */
+    /**
+     * Asks the leader to complete the follower's waiting fetch now, because the follower has a more urgent one. It has
+     * no response of its own.
+     */
     record Release(int followerId) implements ReplicaMessage {}
 }

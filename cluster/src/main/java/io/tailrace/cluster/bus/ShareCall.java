@@ -10,10 +10,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What members of a share group ask of the partitions that this node leads, at {@link Addresses#share}. All that is asked about one group goes to one
- * shard.
+ * A request of a share group's member for partitions that this node leads, sent to {@link Addresses#share}. All
+ * requests of one group go to one shard.
  *
- * @param <R> the reply; it comes once
+ * @param <R> the reply, which is sent once
  */
 public sealed interface ShareCall<R> {
 
@@ -22,12 +22,12 @@ public sealed interface ShareCall<R> {
     String memberId();
 
     /**
-     * Hands records out, or waits for some.
+     * Acquires records, or waits for some.
      *
-     * @param deadlineMs until when to wait, milliseconds since the epoch
-     * @param minBytes how much there should be before that time; 1 for whatever there is
-     * @param maxRecords a batch is not divided for it, unless {@code exact}
-     * @param partitions in the order in which they are to be looked at
+     * @param deadlineMs the end of the wait, in epoch milliseconds
+     * @param minBytes the bytes that end the wait early; 1 for any record
+     * @param maxRecords may be exceeded to complete a batch, unless {@code exact} is set
+     * @param partitions in the order in which they are served
      */
     record Fetch(
             String groupId,
@@ -41,17 +41,17 @@ public sealed interface ShareCall<R> {
             implements ShareCall<Fetched> {}
 
     /**
-     * @param lockMs how long the member may have the records
-     * @param handouts only of partitions that have something to say
+     * @param lockMs how long the member may hold the records
+     * @param handouts only for partitions with records or an error
      */
     record Fetched(int lockMs, List<Handout> handouts) {}
 
     /**
-     * What a member gets of one partition.
+     * The result of a fetch for one partition.
      *
-     * @param partition its place in the request
-     * @param found the receiver of the reply must release them, once
-     * @param from the part of {@code found} that has the records: first byte, and the byte after the last one
+     * @param partition its index in the request
+     * @param found the receiver of the reply must release these records exactly once
+     * @param from the first byte in {@code found} to send; {@code to} is the exclusive end
      */
     record Handout(
             int partition, Errors error, LogRead.Records found, int from, int to, List<AcquiredRecords> acquired) {
@@ -61,21 +61,21 @@ public sealed interface ShareCall<R> {
         }
     }
 
-    /** The member does not wait any longer: its fetch is answered with what there is. Answered with {@link Done}. */
+    /** Completes the member's waiting fetch now, with the available records. Answered with {@link Done}. */
     record EndWaiting(String groupId, String memberId) implements ShareCall<Done> {}
 
-    /** What a member says of records that it has; for each partition all of it counts, or nothing. */
+    /** Acknowledges records that a member holds. The acknowledgements of each partition apply atomically. */
     record Acknowledge(String groupId, String memberId, List<Said> said) implements ShareCall<Acknowledged> {}
 
     record Said(PartitionKey partition, List<Acknowledgement> acknowledgements) {}
 
-    /** When it is durable. One error for each partition, in order. */
+    /** Sent when the acknowledgements are durable. Has one error for each partition, in order. */
     record Acknowledged(int lockMs, List<Errors> errors) {}
 
     /** Lists the records that members of the group have locked in partitions that this node leads. */
     record ListLocks(String groupId) implements ShareCall<Locks> {
 
-        /** Of no member. */
+        /** Returns an empty id, because no member sends this request. */
         @Override
         public String memberId() {
             return "";
@@ -86,7 +86,7 @@ public sealed interface ShareCall<R> {
 
     record PartitionLock(TopicPartition partition, Lock lock) {}
 
-    /** The member's session has ended: others may have what it held. Answered with {@link Done}. */
+    /** Releases the locks of a member whose session has ended. Answered with {@link Done}. */
     record Release(String groupId, String memberId) implements ShareCall<Done> {}
 
     record Done() {}

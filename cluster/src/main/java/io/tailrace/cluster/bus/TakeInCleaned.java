@@ -6,14 +6,18 @@ import io.tailrace.log.compaction.CompactionResult.Replacement;
 import java.util.OptionalLong;
 
 /**
- * Gives a log one segment of a pass of compaction, in the order of offsets; one at a time, so that appends come between.
+ * Swaps one compacted segment into a log. Segments are sent one at a time in offset order, so that appends can run in
+ * between.
  *
- * @param claim that came with the pass
- * @param cleanedTo with the last one: where the next pass begins
+ * @param claim the claim of this compaction pass
+ * @param cleanedTo set with the last segment: the offset at which the next pass begins
  */
 public record TakeInCleaned(PartitionKey partition, CleaningClaim claim, Replacement cleaned, OptionalLong cleanedTo)
         implements LogRequest<TakeInCleaned.Reply> {
 
-    /** @param taken false if the log has changed meanwhile: the pass is over, and what is left of its files is the asker's to remove */
+    /**
+     * @param taken false if the log has changed meanwhile; the pass is then over, and the caller must delete its
+     *     remaining files
+     */
     public record Reply(boolean taken) {}
 }

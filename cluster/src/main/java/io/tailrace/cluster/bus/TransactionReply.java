@@ -5,16 +5,16 @@ import io.tailrace.cluster.transaction.TransactionAnswer;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What became of a {@link TransactionCall}. */
+/** The result of a {@link TransactionCall}. */
 public sealed interface TransactionReply {
 
     /** The coordinator answered. */
     record Answered(TransactionAnswer answer) implements TransactionReply {}
 
-    /** There was no coordinator to answer: not here, loading, out of reach, or the log took nothing. */
+    /** The coordinator could not answer: it is on another node, loading or unreachable, or its write failed. */
     record Refused(Errors error) implements TransactionReply {}
 
-    /** The answer, known to be of this class, or the refusal, as what goes to the client. */
+    /** Maps the answer, which must have this class, or the error. */
     default <A extends TransactionAnswer, T> T map(
             Class<A> kind, Function<A, T> answered, Function<Errors, T> refused) {
         return switch (this) {

@@ -15,19 +15,19 @@ public final class CopySession {
 
     static final long RENEWAL_MS = 600_000;
 
-    /** What came back for a fetch. */
+    /** The kind of response that a fetch got. */
     public enum Outcome {
-        /** Nothing, or nothing of use. */
+        /** No usable response arrived. */
         NONE,
-        /** The leader keeps no sessions, and has answered all that this fetch named. */
+        /** The leader does not support sessions, and has answered every partition of this fetch. */
         WITHOUT_SESSION,
-        /** What is new. */
+        /** The leader keeps the session, and has answered the positions for which it has new data. */
         NEWS,
         /** The leader does not know the session. */
         UNKNOWN
     }
 
-    /** What happens to positions that were sent to the leader and have no response. */
+    /** How to treat the positions that were sent to the leader and got no response. */
     public enum Unanswered {
         /** The leader keeps them. */
         KEPT,
@@ -41,7 +41,7 @@ public final class CopySession {
     private int number;
     private long beganAtMs;
 
-    /** For the next fetch. */
+    /** Returns the session id and sequence number for the next fetch. */
     public FetchNumber next(long nowMs) {
         if (number == 0) {
             beganAtMs = nowMs;
@@ -49,7 +49,7 @@ public final class CopySession {
         return new FetchNumber(session, number);
     }
 
-    /** The last fetch is over. */
+    /** Records the outcome of the last fetch, and returns how to treat the positions that got no response. */
     public Unanswered ended(Outcome outcome, long nowMs) {
         boolean wasFirst = number == 0;
         if (outcome == Outcome.NEWS && nowMs - beganAtMs < RENEWAL_MS) {

@@ -6,15 +6,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader answers to one {@link FetchPosition}; the records travel beside it.
+ * The leader's response to one {@link FetchPosition}, without the records.
  *
- * @param error OFFSET_OUT_OF_RANGE: the leader has nothing in common with the follower's log. The offset is out of its range, or the follower's
- *     last epoch ended at or below the leader's log start, so that there is nothing left to compare
- * @param highWatermark of the leader; to be ignored beside a divergence (KAFKA-14704), as {@code logStartOffset} is
- * @param logStartOffset of the leader; also with OFFSET_OUT_OF_RANGE
- * @param diverging the largest epoch of the leader that is not above the follower's last one, and where it ends; null if the follower's log is
- *     a prefix of the leader's
- * @param recordsBaseOffset of the first batch that came along, or -1 if none did; below the fetch offset if that lies inside a batch
+ * @param error OFFSET_OUT_OF_RANGE if the two logs have no common range: the offset is outside the leader's log, or the
+ *     follower's last epoch ended at or below the leader's log start
+ * @param highWatermark the leader's; must be ignored after a divergence (KAFKA-14704), like {@code logStartOffset}
+ * @param logStartOffset the leader's; also set with OFFSET_OUT_OF_RANGE
+ * @param diverging the leader's largest epoch that is not above the follower's last one, and its end; null if the
+ *     follower's log is a prefix of the leader's
+ * @param recordsBaseOffset the base offset of the first returned batch, or -1; below the fetch offset if that lies
+ *     inside a batch
  */
 public record FetchAnswer(
         Errors error, long highWatermark, long logStartOffset, @Nullable EpochEnd diverging, long recordsBaseOffset) {

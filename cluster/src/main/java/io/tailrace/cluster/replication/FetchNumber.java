@@ -2,10 +2,11 @@
 package io.tailrace.cluster.replication;
 
 /**
- * Which fetch of which session this is.
+ * Identifies one fetch of a replication session.
  *
- * @param session drawn by the follower, greater for each session that one start of its node begins with a leader
- * @param number counts the fetches of a session. 0 names every partition that the follower copies from this leader, and begins the session
+ * @param session chosen by the follower; increases with each session that one node process starts with a leader
+ * @param number the fetch's sequence number. Fetch 0 starts the session, and names every partition that the follower
+ *     copies from this leader
  */
 public record FetchNumber(long session, int number) {
 

@@ -2,14 +2,15 @@
 package io.tailrace.cluster.replication;
 
 /**
- * What a follower asks its leader about one partition. The leader answers a fetch at an older epoch than its own with FENCED_LEADER_EPOCH, at a
- * newer one with UNKNOWN_LEADER_EPOCH.
+ * A follower's fetch request for one partition. The leader answers a fetch at an older epoch than its own with
+ * FENCED_LEADER_EPOCH, at a newer one with UNKNOWN_LEADER_EPOCH.
  *
- * @param leaderEpoch that the follower believes in
+ * @param leaderEpoch the epoch that the follower expects
  * @param fetchOffset where the follower's log ends
  * @param lastFetchedEpoch the epoch of the last record that the follower has, or -1 (KIP-595)
- * @param logStartOffset where the follower's log starts: what it has deleted (KIP-107)
- * @param syncedOffset the end of what is durable on the follower; below {@code fetchOffset} only if the follower is late
+ * @param logStartOffset where the follower's log starts (KIP-107)
+ * @param syncedOffset the end of what is durable on the follower; below {@code fetchOffset} only if the follower is
+ *     late
  */
 public record FetchPosition(
         int leaderEpoch, long fetchOffset, int lastFetchedEpoch, long logStartOffset, long syncedOffset) {
@@ -19,8 +20,8 @@ public record FetchPosition(
         this(leaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset, fetchOffset);
     }
 
-    /** Whether both ask for the same records. A response repeats a position without its synced offset. */
-    boolean asksTheSameAs(FetchPosition other) {
+    /** Returns true if both ask for the same records. A response repeats a position without its synced offset. */
+    boolean hasSameOffsets(FetchPosition other) {
         return leaderEpoch == other.leaderEpoch
                 && fetchOffset == other.fetchOffset
                 && lastFetchedEpoch == other.lastFetchedEpoch

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.cluster.replication;
 
-/** What the host of a {@link FollowerReplica} must do, in this order, before the next step. */
+/** An action that the host of a {@link FollowerReplica} must perform, in list order and before the next step. */
 public sealed interface FollowerEffect {
 
     /**
@@ -13,21 +13,24 @@ public sealed interface FollowerEffect {
     record Truncate(long offset, boolean belowHighWatermark) implements FollowerEffect {}
 
     /**
-     * Drop all records; the log starts and ends here. The leader has nothing older.
+     * Delete all records and restart the log at this offset, because the leader has nothing older.
      *
      * @param belowHighWatermark as for {@link Truncate}
      */
     record RestartAt(long offset, boolean belowHighWatermark) implements FollowerEffect {}
 
-    /** Append the batches that came with the answer, as they are, and report by {@link FollowerEvent.Written} or AppendRefused. */
+    /**
+     * Append the fetched batches unchanged, and report {@link FollowerEvent.Written} or
+     * {@link FollowerEvent.AppendRefused}.
+     */
     record Append() implements FollowerEffect {}
 
-    /** Have what is written synced, and report by {@link FollowerEvent.Synced}. */
+    /** Sync the log, and report {@link FollowerEvent.Synced}. */
     record Sync() implements FollowerEffect {}
 
     /** Readers of this replica may see up to here (exclusive). */
     record AdvanceHighWatermark(long highWatermark) implements FollowerEffect {}
 
-    /** The leader has dropped what is below. */
+    /** Raise the log start offset to the leader's. */
     record AdvanceLogStart(long offset) implements FollowerEffect {}
 }

@@ -3,7 +3,7 @@ package io.tailrace.cluster.replication;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** What a {@link FollowerReplica} takes in. */
+/** An input event of a {@link FollowerReplica}. */
 public sealed interface FollowerEvent {
 
     /**
@@ -23,13 +23,13 @@ public sealed interface FollowerEvent {
     /** The position was sent to the leader. */
     record Asked(FetchPosition position) implements FollowerEvent {}
 
-    /** The leader answered the position; an answer to any other than the one last asked is ignored. */
+    /** The leader answered a position. Answers to any position but the last one sent are ignored. */
     record Answered(FetchPosition position, FetchAnswer answer) implements FollowerEvent {}
 
-    /** No answer will come. */
+    /** The fetch failed, so this position gets no response. */
     record Unanswered(FetchPosition position) implements FollowerEvent {}
 
-    /** The position must be sent again, though nothing failed: the leader does not keep it. */
+    /** The leader no longer keeps the position, so it must be sent again without a backoff. */
     record Recalled() implements FollowerEvent {}
 
     /** The log took the batches, or a part of them. */
@@ -38,6 +38,6 @@ public sealed interface FollowerEvent {
     /** The log refused the batches. */
     record AppendRefused(Errors error) implements FollowerEvent {}
 
-    /** The log is durable further on. */
+    /** The log's durable end offset has advanced. */
     record Synced() implements FollowerEvent {}
 }

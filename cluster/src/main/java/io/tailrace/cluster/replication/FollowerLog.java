@@ -3,21 +3,21 @@ package io.tailrace.cluster.replication;
 
 import io.tailrace.log.epoch.EpochEnd;
 
-/** What a {@link FollowerReplica} reads of its log while it decides. It changes nothing there: that is done by effects. */
+/** The read-only view that a {@link FollowerReplica} has of its log. Only effects change the log. */
 public interface FollowerLog {
 
-    /** The first offset that may be read. */
+    /** Returns the first offset that may be read. */
     long logStartOffset();
 
-    /** The end (exclusive) of what is written. */
+    /** Returns the exclusive end offset of the written records. */
     long logEndOffset();
 
-    /** The end (exclusive) of what is on disk, as far as the topic cares. */
+    /** Returns the exclusive end offset of the records that count as durable under the topic's flush settings. */
     long durableEndOffset();
 
-    /** The latest leader epoch in the log's history, or -1. */
+    /** Returns the latest leader epoch in the log's history, or -1. */
     int latestEpoch();
 
-    /** The largest epoch at most {@code leaderEpoch} in the log, and where it ends. */
+    /** Returns the largest epoch at most {@code leaderEpoch} in the log, and where it ends. */
     EpochEnd epochEnd(int leaderEpoch);
 }

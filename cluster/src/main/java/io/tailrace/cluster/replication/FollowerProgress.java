@@ -4,12 +4,13 @@ package io.tailrace.cluster.replication;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader knows of one follower, from its fetches.
+ * The leader's view of one follower, derived from its fetches.
  *
- * <p>A follower asks for the offset at which its log ends. It is <em>caught up</em> at the latest time at which it had all that the leader had
- * then: a fetch at the leader's end says so of all the time until the leader writes more, a fetch at what was the leader's end at the fetch before says so
- * of that time. So a follower that keeps reading at the pace of the producers stays in sync though it never stands at the end, and one that has nothing to read
- * need not fetch to stay so.
+ * <p>A follower fetches at its log end offset. It counts as <em>caught up</em> at the latest time at which it had all
+ * of the leader's records. A fetch at the leader's end proves that until the leader's next write. A fetch at the end
+ * that the leader had during the previous fetch proves it for the time of that fetch. So a follower that keeps pace
+ * with the producers stays in sync although it never reaches the end, and an idle follower need not fetch to stay in
+ * sync.
  */
 final class FollowerProgress {
 
@@ -31,28 +32,30 @@ final class FollowerProgress {
     /** The time of the last mark that the follower has reached. */
     private long reachedMarkMs = NEVER;
 
-    /** It stood at the leader's end, and the leader has written nothing since. */
+    /** True if the follower has reached the leader's end, and the leader has written nothing since. */
     private boolean atEnd;
 
-    /** The session in which its position is kept; null if it is not. */
+    /** The session that keeps the follower's position, or null. */
     private @Nullable FollowerSession<?> session;
 
-    /** @param inSync whether it counts as caught up until it is proved late */
+    /**
+     * @param inSync true to treat the follower as caught up now, before its first fetch
+     */
     FollowerProgress(boolean inSync, long nowMs) {
         lastCaughtUpMs = inSync ? nowMs : NEVER;
     }
 
-    /** The end (exclusive) of its log, or -1 if it has not fetched in this leader epoch. */
+    /** Returns the follower's log end offset, or -1 if it has not fetched in this leader epoch. */
     long endOffset() {
         return endOffset;
     }
 
-    /** The end (exclusive) of what is on its disk, or -1 if it has not fetched in this leader epoch. */
+    /** Returns the follower's durable end offset, or -1 if it has not fetched in this leader epoch. */
     long syncedOffset() {
         return syncedOffset;
     }
 
-    /** What it has deleted: where its log starts, or -1 if it has not fetched in this leader epoch. */
+    /** Returns the follower's log start offset, or -1 if it has not fetched in this leader epoch. */
     long logStartOffset() {
         return logStartOffset;
     }
@@ -90,7 +93,7 @@ final class FollowerProgress {
             markOffset = leaderEndOffset;
             markMs = nowMs;
         }
-        endOffset = Math.max(endOffset, fetchOffset); // the network may bring an earlier fetch late
+        endOffset = Math.max(endOffset, fetchOffset); // fetches may arrive out of order
         syncedOffset = Math.max(syncedOffset, fetch.syncedOffset());
         logStartOffset = Math.max(logStartOffset, fetch.logStartOffset());
         leaderEndAtLastFetch = leaderEndOffset;
@@ -102,7 +105,7 @@ final class FollowerProgress {
         return atEnd;
     }
 
-    /** The leader writes. */
+    /** Called when the leader appends. A follower that was at the end has been caught up until now. */
     void leaveBehind(long nowMs) {
         if (atEnd) {
             atEnd = false;
@@ -110,7 +113,7 @@ final class FollowerProgress {
         }
     }
 
-    /** Whether it has all, or had all that there was at most {@code lagMs} ago. */
+    /** Returns true if the follower has all records, or had them at most {@code lagMs} ago. */
     boolean isCaughtUp(long leaderEndOffset, long nowMs, long lagMs) {
         return atEnd || endOffset >= leaderEndOffset || nowMs - lastCaughtUpMs <= lagMs;
     }
@@ -132,7 +135,7 @@ final class FollowerProgress {
                 : "it copies too slowly and is " + (leaderEndOffset - endOffset) + " offsets behind";
     }
 
-    /** The follower need not repeat the position that it has just sent, which is the leader's end. */
+    /** Keeps the follower's position at the leader's end, so that it need not be sent again. */
     void keep(FollowerSession<?> in, int epochOfLastRecord) {
         session = in;
         lastFetchedEpoch = epochOfLastRecord;
@@ -142,7 +145,7 @@ final class FollowerProgress {
         return session != null;
     }
 
-    /** The position is kept no longer. Returns the session in which it was, or null if it was not kept. */
+    /** Stops keeping the position. Returns the session that kept it, or null. */
     @Nullable
     FollowerSession<?> release() {
         FollowerSession<?> past = session;
@@ -150,7 +153,7 @@ final class FollowerProgress {
         return past;
     }
 
-    /** The position that it sent last. */
+    /** Returns the last position that the follower sent. */
     FetchPosition position(int leaderEpoch) {
         return new FetchPosition(leaderEpoch, endOffset, lastFetchedEpoch, logStartOffset);
     }

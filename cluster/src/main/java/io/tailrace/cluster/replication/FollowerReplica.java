@@ -10,16 +10,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition, seen by a node that follows its leader: what to ask for, what to do with the answer.
+ * The follower's side of one partition: decides what to fetch, and how to apply the response.
  *
- * <p><b>Intuition.</b> A follower makes its log a copy of the leader's, byte for byte. It asks for what comes after its last record and says of
- * which epoch that record is. If the leader's log has that record too, everything before it is the same (two leaders never write in one epoch),
- * and the answer holds what comes next. If not, the answer says where the leader's history leaves the follower's, and the follower drops what
- * is beyond (KIP-101, KIP-279, KIP-595). It never truncates for another reason: not to the high watermark, not at start.
+ * <p><b>Intuition.</b> A follower makes its log a copy of the leader's, byte for byte. It fetches at its log end, and
+ * sends the epoch of its last record. If the leader's log has that record too, everything before it is the same (two
+ * leaders never write in one epoch), and the answer holds what comes next. If not, the answer says where the leader's
+ * history leaves the follower's, and the follower drops what is beyond (KIP-101, KIP-279, KIP-595). It never truncates
+ * for another reason: not to the high watermark, not at start.
  *
- * <p><b>What a fetch offset says.</b> It is the end of what is on this replica's disk: the leader counts the replica in the high watermark up to
- * there. So a position is handed out only when all that is written is durable. A <em>late</em> follower does not wait for that. Its position
- * has a second offset, the end of what is synced, and the leader decides which one counts.
+ * <p><b>The fetch offset</b> is the end of this replica's durable records, and the leader counts it towards the high
+ * watermark. So the next fetch waits until all written records are synced. A <em>late</em> follower does not wait for
+ * that. Its position has a second offset, the end of what is synced, and the leader decides which one counts.
  *
  * <p><b>Divergence goes first.</b> The rest of a response that reports divergence is ignored: its high watermark belongs to
  * records that this replica does not have (KAFKA-14704). After truncating, the follower fetches again until the histories meet;
@@ -33,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  * <caption>States</caption>
  * <tr><td>idle</td><td>no leader; entered at the start and by {@code Unfollowed}; left by {@code Followed}</td></tr>
  * <tr><td>syncing</td><td>something written is not durable; left by {@code Synced} when all is</td></tr>
- * <tr><td>ready</td><td>{@link #position} is to be asked, not before the pause that an error brought is over</td></tr>
- * <tr><td>asked</td><td>left by the answer, or the news that there is none</td></tr>
+ * <tr><td>ready</td><td>{@link #position} may be sent, once any backoff has ended</td></tr>
+ * <tr><td>asked</td><td>a fetch is in flight; left by its response or its failure</td></tr>
  * </table>
  */
 public final class FollowerReplica implements Machine<FollowerEvent, FollowerEffect> {
 
-    /** After an error: {@code replica.fetch.backoff.ms}. Metadata on its way is mostly what is waited for. */
+    /** The pause after an error, like {@code replica.fetch.backoff.ms}. Most errors end when newer metadata arrives. */
     static final long BACKOFF_MS = 200;
 
     private enum State {
@@ -58,23 +59,25 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     private long readyAtMs;
     private @Nullable FetchPosition asked;
 
-    /** What the answer said of the leader, for when its records are in the log. */
+    /** The leader's offsets from the last response. They are applied once its records are in the log. */
     private long leaderHighWatermark = -1;
 
     private long leaderLogStart = -1;
 
-    /** @param highWatermark shared with the leader that this replica is at other times */
+    /**
+     * @param highWatermark shared with this partition's {@link LeaderReplica}
+     */
     public FollowerReplica(FollowerLog log, HighWatermark highWatermark) {
         this.log = log;
         this.highWatermark = highWatermark;
     }
 
-    /** The node that is followed, or -1. */
+    /** Returns the node that is followed, or -1. */
     public int leaderId() {
         return state == State.IDLE ? -1 : leaderId;
     }
 
-    /** The epoch of the leader last followed, or -1. */
+    /** Returns the epoch of the leader last followed, or -1. */
     public int leaderEpoch() {
         return leaderEpoch;
     }
@@ -83,7 +86,10 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return state != State.IDLE;
     }
 
-    /** Whether a consumer that believes in {@code requestedEpoch} (-1: in none) may read here, as far as committed is known (KIP-392). */
+    /**
+     * Returns NONE if a consumer with this leader epoch may read from this follower (KIP-392). Epoch -1 skips the
+     * comparison.
+     */
     public Errors check(int requestedEpoch) {
         if (!isFollowing()) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
@@ -94,27 +100,27 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return requestedEpoch < leaderEpoch ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;
     }
 
-    /** Whether something written, or about to be, has to become durable before {@link #position} has an answer. */
+    /** Returns true if the next {@link #position} waits for an append or a sync. */
     public boolean isSyncing() {
         return state == State.SYNCING;
     }
 
-    /** Whether no fetch waits for the log's syncs, so that the host may put them off. */
+    /** Returns true if fetches do not wait for syncs, so that the host may defer them. */
     public boolean isLate() {
         return late;
     }
 
-    /** Whether the position was sent to the leader, which responds when it has new data. */
+    /** Returns true if the position was sent to the leader, which responds when it has new data. */
     public boolean isAsking() {
         return state == State.ASKED;
     }
 
-    /** The position that was sent to the leader; null unless {@link #isAsking}. */
+    /** Returns the position that was sent to the leader; null unless {@link #isAsking}. */
     public @Nullable FetchPosition asked() {
         return asked;
     }
 
-    /** What to ask the leader next; empty while an answer, a sync or the end of a pause is awaited. */
+    /** Returns the next position to fetch, or empty while a response, a sync or a backoff is pending. */
     public Optional<FetchPosition> position(long nowMs) {
         if (state != State.READY || nowMs < readyAtMs) {
             return Optional.empty();
@@ -124,7 +130,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
                 leaderEpoch, late ? log.logEndOffset() : synced, log.latestEpoch(), log.logStartOffset(), synced));
     }
 
-    /** When {@link #position} may have an answer by the passing of time alone; Long.MAX_VALUE if never. */
+    /**
+     * Returns the time at which the backoff ends, or Long.MAX_VALUE if {@link #position} waits for an event instead.
+     */
     public long readyAtMs() {
         return state == State.READY ? readyAtMs : Long.MAX_VALUE;
     }
@@ -183,7 +191,9 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return log.durableEndOffset() < log.logEndOffset();
     }
 
-    /** Ready if the follower is late, or if all that is written is durable; else it has to be first. */
+    /**
+     * Becomes ready to fetch, or first requests a sync if the log has unsynced records and the follower is not late.
+     */
     private List<FollowerEffect> settle() {
         if (!late && hasUnsynced()) {
             state = State.SYNCING;
@@ -202,7 +212,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
     }
 
     private boolean isAwaited(FetchPosition position) {
-        return state == State.ASKED && asked != null && position.asksTheSameAs(asked);
+        return state == State.ASKED && asked != null && position.hasSameOffsets(asked);
     }
 
     private List<FollowerEffect> pause(long nowMs) {
@@ -235,17 +245,19 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         List<FollowerEffect> effects = new ArrayList<>();
         if (answer.recordsBaseOffset() < log.logEndOffset()) {
             if (log.logStartOffset() < log.logEndOffset()) {
-                return pause(nowMs); // no leader answers so
+                return pause(nowMs); // a correct leader never sends this
             }
-            restartAt(
-                    answer.recordsBaseOffset(), effects); // the log is to start inside a batch, and batches come whole
+            restartAt(answer.recordsBaseOffset(), effects); // the log must start at a batch boundary
         }
         state = State.SYNCING;
         effects.add(new FollowerEffect.Append());
         return effects;
     }
 
-    /** The histories part where the leader's epoch ends, or ours, whichever comes first; if we lack that epoch, below it. */
+    /**
+     * Truncates to the earlier of the leader's and the local end of the diverging epoch. If the local log lacks that
+     * epoch, truncates to the end of the previous one.
+     */
     private List<FollowerEffect> onDivergence(EpochEnd leaders, FetchPosition position) {
         EpochEnd ours = log.epochEnd(leaders.epoch());
         long offset = !ours.isDefined()
@@ -262,7 +274,7 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return effects;
     }
 
-    /** The leader's log has nothing in common with this one: it begins above it, or all that both had was deleted there. */
+    /** Restarts the log at the leader's log start, because the two logs have no common range. */
     private List<FollowerEffect> onOutOfRange(FetchAnswer answer, long nowMs) {
         asked = null;
         readyAtMs = nowMs;
@@ -284,14 +296,15 @@ public final class FollowerReplica implements Machine<FollowerEvent, FollowerEff
         return state == State.SYNCING ? follow() : List.of();
     }
 
-    /** Takes over the leader's high watermark and log start, as far as the log reaches. */
+    /** Adopts the leader's high watermark and log start offset, as far as the local log reaches. */
     private List<FollowerEffect> follow() {
         List<FollowerEffect> effects = new ArrayList<>();
         long known = Math.min(leaderHighWatermark, log.logEndOffset());
         boolean advanced = highWatermark.advanceTo(known);
         long start = Math.min(leaderLogStart, highWatermark.offset());
         if (start > log.logStartOffset()) {
-            // First, because records below the leader's log start were never compared and must not be read.
+            // Raise the log start first, because records below the leader's log start were never compared and must not
+            // be read.
             effects.add(new FollowerEffect.AdvanceLogStart(start));
         }
         if (advanced) {

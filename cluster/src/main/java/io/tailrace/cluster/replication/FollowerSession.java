@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A leader's end of the session in which one follower fetches. The positions that it keeps are with the partitions ({@link LeaderReplica}); what
- * they have new for it is collected here until an answer leaves.
+ * The leader's side of one follower's fetch session. Each {@link LeaderReplica} keeps its own position; this class
+ * collects the positions with new data until the next response.
  *
  * @param <P> the host's handle for a position
  */
@@ -26,8 +26,8 @@ public final class FollowerSession<P> {
         return brokerEpoch < otherEpoch || (brokerEpoch == otherEpoch && id < otherId);
     }
 
-    /** Takes in the next fetch; whether it is that. */
-    boolean goesOn(long epoch, FetchNumber fetch) {
+    /** Accepts a fetch and returns true if it is the next one of this session. */
+    boolean accept(long epoch, FetchNumber fetch) {
         if (epoch != brokerEpoch || fetch.session() != id || fetch.number() != lastNumber + 1) {
             return false;
         }
@@ -35,7 +35,7 @@ public final class FollowerSession<P> {
         return true;
     }
 
-    /** There is something new at a position that was kept. */
+    /** Adds a kept position that has new data. */
     public void add(P position) {
         news.add(position);
     }
@@ -44,7 +44,7 @@ public final class FollowerSession<P> {
         return !news.isEmpty();
     }
 
-    /** What was added since the last call, to be answered now. */
+    /** Removes and returns the positions that were added since the last call. */
     public List<P> takeNews() {
         List<P> taken = news;
         news = new ArrayList<>();

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of the followers of a node: one for each, the newest.
+ * The newest fetch session of each follower of this node.
  *
  * @param <P> the host's handle for a position
  */
@@ -15,23 +15,23 @@ public final class FollowerSessions<P> {
     private final Map<Integer, FollowerSession<P>> byFollower = new HashMap<>();
 
     /**
-     * The session of a new fetch. Null if the session is unknown or this is not its next fetch; the follower must then start a
-     * new one.
+     * Returns the session of a new fetch. Null if the session is unknown or this is not its next fetch; the follower
+     * must then start a new one.
      */
     public @Nullable FollowerSession<P> fetched(int followerId, long brokerEpoch, FetchNumber fetch) {
         FollowerSession<P> known = byFollower.get(followerId);
         if (!fetch.isFirst()) {
-            return known != null && known.goesOn(brokerEpoch, fetch) ? known : null;
+            return known != null && known.accept(brokerEpoch, fetch) ? known : null;
         }
         if (known != null && !known.isOlderThan(brokerEpoch, fetch.session())) {
-            return null; // it came late
+            return null; // a delayed fetch of an older session
         }
         FollowerSession<P> begun = new FollowerSession<>(brokerEpoch, fetch.session());
         byFollower.put(followerId, begun);
         return begun;
     }
 
-    /** The newest session of a follower; null if it has none. */
+    /** Returns the newest session of a follower; null if it has none. */
     public @Nullable FollowerSession<P> of(int followerId) {
         return byFollower.get(followerId);
     }

@@ -2,13 +2,13 @@
 package io.tailrace.cluster.replication;
 
 /**
- * The end (exclusive) of what is committed of a partition, as far as this replica knows: every record below it is on every
- * in-sync replica, and on its disk unless it is late. The truth may be further on, never further back.
+ * The exclusive end offset of a partition's committed records, as far as this replica knows. Every record below it is
+ * on every in-sync replica, and on its disk unless that replica is late. The true value may be higher, but never lower.
  *
- * <p>A replica keeps it when it changes from follower to leader and back: what was committed once stays so. It falls only with a truncation
- * below it, which an unclean election alone can bring about.
+ * <p>It survives changes between follower and leader, because committed records stay committed. It falls only with a
+ * truncation, which only an unclean election can cause.
  *
- * <p>Owned by the thread of the partition, shared by its {@link LeaderReplica} and its {@link FollowerReplica}.
+ * <p>Owned by the partition's thread, and shared by its {@link LeaderReplica} and {@link FollowerReplica}.
  */
 public final class HighWatermark {
 
@@ -22,7 +22,7 @@ public final class HighWatermark {
         return offset;
     }
 
-    /** Moves up; whether that was a move. */
+    /** Raises the high watermark. Returns true if it changed. */
     boolean advanceTo(long candidate) {
         if (candidate <= offset) {
             return false;
@@ -31,7 +31,7 @@ public final class HighWatermark {
         return true;
     }
 
-    /** The log ends here now; whether something committed went with it. */
+    /** Lowers the high watermark to a truncated log's end. Returns true if committed records were lost. */
     boolean truncateTo(long logEndOffset) {
         if (logEndOffset >= offset) {
             return false;

@@ -6,14 +6,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-sync replicas as a leader must reckon with them: those that the controller committed, and those that the leader proposed and does
- * not know the fate of.
+ * The leader's view of the ISR: the set that the controller has committed, and a pending proposal.
  *
- * <p>While a proposal is on its way the controller may or may not have taken it, and may elect from either. So what counts is the
- * <em>maximal</em> set, both together: a record is committed when all of these have it (KIP-497). The next proposal waits for the fate of the
- * last one.
+ * <p>While a proposal is in flight the controller may or may not have accepted it, and may elect from either. So the
+ * <em>maximal</em> set counts, the union of both: a record is committed when all of these have it (KIP-497). The next
+ * proposal waits for the outcome of the last one.
  *
- * <p>For late replicas the <em>minimal</em> set counts: the controller may rely on the disk of a replica unless both lists have it.
+ * <p>For late replicas the <em>minimal</em> set counts: the controller may rely on the disk of a replica unless both
+ * lists have it.
  */
 final class InSyncReplicas {
 
@@ -25,7 +25,9 @@ final class InSyncReplicas {
     /** Equal to {@link #late} unless a pending proposal changes it. */
     private List<Integer> proposedLate;
 
-    /** @param late some of {@code committed} */
+    /**
+     * @param late a subset of {@code committed}
+     */
     InSyncReplicas(List<Integer> committed, List<Integer> late) {
         this.committed = List.copyOf(committed);
         this.late = late;
@@ -36,7 +38,7 @@ final class InSyncReplicas {
         return committed;
     }
 
-    /** What the controller was asked for and has not answered; null if nothing. */
+    /** Returns the pending proposal, or null. */
     @Nullable
     List<Integer> proposed() {
         return proposed;
@@ -46,7 +48,7 @@ final class InSyncReplicas {
         return proposed != null;
     }
 
-    /** Whether the controller may count this node as in sync. */
+    /** Returns true if the controller may count this node as in sync. */
     boolean mayHold(int nodeId) {
         return committed.contains(nodeId) || (proposed != null && proposed.contains(nodeId));
     }
@@ -55,12 +57,15 @@ final class InSyncReplicas {
         return committed.size() < minimum;
     }
 
-    /** Whether fewer replicas than the minimum are known to have every committed record on disk. */
+    /** Returns true if fewer replicas than the minimum are known to have every committed record on disk. */
     boolean hasFewerDisksThan(int minimum) {
         return committed.size() - late.size() < minimum;
     }
 
-    /** Whether the controller does not rely on this node's disk, whatever becomes of the proposal. */
+    /**
+     * Returns true if the node is late both in the committed state and in the proposal, so the controller never relies
+     * on its disk.
+     */
     boolean isSurelyLate(int nodeId) {
         return !late.isEmpty() && late.contains(nodeId) && proposedLate.contains(nodeId);
     }
@@ -82,7 +87,7 @@ final class InSyncReplicas {
         proposed = committed.stream().filter(it -> !nodeIds.contains(it)).toList();
     }
 
-    /** The controller has said that it did not and will not take the proposal. */
+    /** Drops the proposal, after the controller has definitely rejected it. */
     void drop() {
         proposed = null;
         proposedLate = late;

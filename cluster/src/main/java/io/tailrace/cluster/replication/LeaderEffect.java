@@ -5,7 +5,7 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What the host of a {@link LeaderReplica} must do.
+ * An action that the host of a {@link LeaderReplica} must perform.
  *
  * @param <T> the host's handle for a waiting append
  */
@@ -24,13 +24,13 @@ public sealed interface LeaderEffect<T> {
     record AdvanceHighWatermark<T>(long highWatermark) implements LeaderEffect<T> {}
 
     /**
-     * Ask the controller for other in-sync replicas, and report back by {@link LeaderEvent.AlterIsrAnswered} with the same epochs. Said again by
-     * a later {@link LeaderEvent.Ticked} if it did not arrive.
+     * Send an ISR change to the controller, and report {@link LeaderEvent.AlterIsrAnswered} with the same epochs. If it
+     * fails, a later {@link LeaderEvent.Ticked} repeats it.
      *
-     * @param leaderEpoch compared by the controller
-     * @param partitionEpoch compared by the controller, and set
-     * @param inSyncReplicas the leader among them
-     * @param late those that may confirm records before they sync them
+     * @param leaderEpoch must match the controller's
+     * @param partitionEpoch must match the controller's, which then increments it
+     * @param inSyncReplicas including the leader
+     * @param late the replicas that may confirm records before they sync them
      */
     record AlterIsr<T>(int leaderEpoch, int partitionEpoch, List<InSyncReplica> inSyncReplicas, List<Integer> late)
             implements LeaderEffect<T> {
@@ -46,12 +46,15 @@ public sealed interface LeaderEffect<T> {
     }
 
     /**
-     * Answer a position that was kept ({@link LeaderReplica#keeps}): there is something new. It is kept no longer.
+     * Answer a kept position ({@link LeaderReplica#keeps}), because there is new data. The position is no longer kept.
      *
-     * @param session in which the follower sent the position; in a newer session it sends the position again by itself
+     * @param session the session in which the follower sent it; a newer session resends the position anyway
      */
     record Answer<T>(int followerId, FetchPosition position, FollowerSession<?> session) implements LeaderEffect<T> {}
 
-    /** @param brokerEpoch of the start of the node that was seen to be in sync, or -1 if it has not fetched yet (KIP-903) */
+    /**
+     * @param brokerEpoch the epoch with which the node was seen to be in sync, or -1 if it has not fetched yet
+     *     (KIP-903)
+     */
     record InSyncReplica(int nodeId, long brokerEpoch) {}
 }

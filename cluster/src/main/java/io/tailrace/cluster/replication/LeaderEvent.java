@@ -5,7 +5,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link LeaderReplica} takes in.
+ * An input event of a {@link LeaderReplica}.
  *
  * @param <T> the host's handle for a waiting append
  */
@@ -19,7 +19,10 @@ public sealed interface LeaderEvent<T> {
      */
     record Elected<T>(ReplicaSet replicas, long logEndOffset, long durableEndOffset) implements LeaderEvent<T> {}
 
-    /** The replicas, those in sync or the topic's minimum changed; the leader did not. An older partition epoch is ignored. */
+    /**
+     * The replicas, the ISR or {@code min.insync.replicas} changed, but not the leader. An older partition epoch is
+     * ignored.
+     */
     record ReplicasChanged<T>(ReplicaSet replicas) implements LeaderEvent<T> {}
 
     /** This node leads no longer, or the partition is gone. */
@@ -34,25 +37,25 @@ public sealed interface LeaderEvent<T> {
     /** The local log is durable up to here (exclusive). */
     record Synced<T>(long durableEndOffset) implements LeaderEvent<T> {}
 
-    /** A write failed: whatever lies at or above {@code logEndOffset} is void. */
+    /** A write failed, and the records at and above {@code logEndOffset} are lost. */
     record WriteFailed<T>(long logEndOffset, Errors error) implements LeaderEvent<T> {}
 
-    /** A mirrored log was cut or emptied, as its source was, and ends here now. */
+    /** A mirrored log was truncated or emptied to match its source, and now ends at this offset. */
     record Realigned<T>(long logEndOffset) implements LeaderEvent<T> {}
 
-    /** The time to wait for a ticket is over. */
+    /** An append has timed out. */
     record Expired<T>(T ticket) implements LeaderEvent<T> {}
 
     /**
      * A follower fetched, and its log was found to be a prefix of this one: no divergence, no offset out of range.
      *
      * @param brokerEpoch of the follower's node
-     * @param leaderEpoch that the follower believes in; only the current one counts
+     * @param leaderEpoch the epoch that the follower expects; other epochs than the current one are ignored
      * @param fetchOffset where its log ends (exclusive)
      * @param logEndOffset of the local log at this moment
      * @param logStartOffset of the follower's log
-     * @param keeping what is needed to keep the position; null if the follower has to be answered whatever comes
-     * @param syncedOffset where its disk ends (exclusive)
+     * @param keeping the session data for keeping the position; null if the fetch must always be answered
+     * @param syncedOffset the end of its durable records (exclusive)
      */
     record FollowerFetched<T>(
             int nodeId,
@@ -77,7 +80,7 @@ public sealed interface LeaderEvent<T> {
             this(nodeId, brokerEpoch, leaderEpoch, fetchOffset, logEndOffset, logStartOffset, keeping, fetchOffset);
         }
 
-        /** Of a follower that has to be answered. */
+        /** For a fetch outside a session, which is always answered. */
         public FollowerFetched(
                 int nodeId,
                 long brokerEpoch,
@@ -90,10 +93,10 @@ public sealed interface LeaderEvent<T> {
     }
 
     /**
-     * Of a follower that fetches in a session.
+     * The extra data of a fetch in a session.
      *
-     * @param lastFetchedEpoch of its position
-     * @param highWatermark that it knows
+     * @param lastFetchedEpoch the epoch of the follower's last record
+     * @param highWatermark the high watermark known to the follower
      */
     record Keeping(FollowerSession<?> session, int lastFetchedEpoch, long highWatermark) {}
 
@@ -101,14 +104,16 @@ public sealed interface LeaderEvent<T> {
     record LogChanged<T>() implements LeaderEvent<T> {}
 
     /**
-     * What the controller said to {@link LeaderEffect.AlterIsr}, or that it said nothing.
+     * The result of a {@link LeaderEffect.AlterIsr}, or its timeout. The epochs are those of the effect.
      *
-     * @param leaderEpoch of the effect
-     * @param partitionEpoch of the effect
-     * @param error NONE: the image with the change comes by {@link ReplicasChanged}
+     * @param error NONE if it was accepted; the change then arrives as {@link ReplicasChanged}
      */
     record AlterIsrAnswered<T>(int leaderEpoch, int partitionEpoch, Errors error) implements LeaderEvent<T> {}
 
-    /** Time has passed; to be said about twice in {@code replica.lag.time.max.ms}. @param logEndOffset of the local log */
+    /**
+     * A periodic tick. The host must send it about twice per {@code replica.lag.time.max.ms}.
+     *
+     * @param logEndOffset of the local log
+     */
     record Ticked<T>(long logEndOffset) implements LeaderEvent<T> {}
 }

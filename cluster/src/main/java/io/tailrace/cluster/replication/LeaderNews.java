@@ -22,8 +22,8 @@ public final class LeaderNews {
     }
 
     /**
-     * The nodes that, since the last call, came to lead a partition that this node copies, began a new epoch, or live on without
-     * it. Also the leaders that may now need a sync of a late replica here.
+     * Returns the nodes that, since the last call, have gained a partition that this node follows, started a new epoch
+     * for one, or lost one while staying alive. Also returns the leaders that may now need a late replica here to sync.
      */
     public Set<Integer> since(ClusterImage newest) {
         Set<Integer> leaders = new TreeSet<>();
@@ -62,7 +62,7 @@ public final class LeaderNews {
         }
     }
 
-    /** {@link PartitionImage#NO_LEADER} if this node copies nothing of it. */
+    /** Returns the leader that this node copies the partition from, or {@link PartitionImage#NO_LEADER}. */
     private int copiedFrom(@Nullable PartitionImage partition) {
         return partition == null
                         || partition.leader() == nodeId

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * leader's high watermark may lag behind its predecessor's. Until it reaches the start of the epoch, {@link #knowsHighWatermark}
  * is false and clients cannot look up the end of the log.
  *
- * <p><b>min.insync.replicas</b> is asked twice for acks=all: before the append (NOT_ENOUGH_REPLICAS, nothing is written) and when the
- * in-sync replicas shrink below it while a ticket waits (NOT_ENOUGH_REPLICAS_AFTER_APPEND, the batch stays in the log).
+ * <p><b>min.insync.replicas</b> is checked twice for acks=all: before the append (NOT_ENOUGH_REPLICAS, nothing is
+ * written) and when the in-sync replicas shrink below it while a ticket waits (NOT_ENOUGH_REPLICAS_AFTER_APPEND, the
+ * batch stays in the log).
  *
  * <p><b>In-sync replicas.</b> The leader proposes to remove a follower that was not caught up for
  * {@code replica.lag.time.max.ms}. It proposes to add one that has fetched in this epoch, since its last start, at or above both
@@ -64,30 +65,35 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     private final long replicaLagMaxMs;
     private final HighWatermark highWatermark;
 
-    /** Waits for the local disk (acks=1). */
+    /** The appends that wait for the local disk (acks=1). */
     private final WaitingAppends<T> awaitingDisk = new WaitingAppends<>();
 
-    /** Waits for the high watermark (acks=all). */
+    /** The appends that wait for the high watermark (acks=all). */
     private final WaitingAppends<T> awaitingReplicas = new WaitingAppends<>();
 
-    /** The other replicas, by node id. Empty while not leading, as most of ten thousands are. */
+    /**
+     * The other replicas, by node id. A shared empty map while not leading, because a node may follow tens of thousands
+     * of partitions.
+     */
     private SortedMap<Integer, FollowerProgress> followers = Collections.emptySortedMap();
 
     private boolean leading;
     private ReplicaSet replicas = NONE;
     private InSyncReplicas inSync = new InSyncReplicas(List.of(), List.of());
 
-    /** The proposal that is pending is to be sent, again or at last. */
+    /** True if the next tick must resend the pending proposal. */
     private boolean proposalUnsent;
 
-    /** The proposal that is pending was sent at least once without an answer, and may yet arrive. */
+    /**
+     * True if the pending proposal was sent at least once without a response, and so may still reach the controller.
+     */
     private boolean proposalLost;
 
     private long epochStartOffset;
     private long durableEndOffset;
 
     /**
-     * @param highWatermark shared with the follower that this replica is while it does not lead
+     * @param highWatermark shared with this partition's {@link FollowerReplica}
      * @param replicaLagMaxMs {@code replica.lag.time.max.ms}
      */
     public LeaderReplica(int nodeId, HighWatermark highWatermark, long replicaLagMaxMs) {
@@ -96,12 +102,12 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         this.replicaLagMaxMs = replicaLagMaxMs;
     }
 
-    /** Readers see below this (exclusive). Never falls while this node leads. */
+    /** Returns the exclusive offset up to which consumers may read. It never falls while this node leads. */
     public long highWatermark() {
         return highWatermark.offset();
     }
 
-    /** The current epoch, or -1 before the first one. */
+    /** Returns the current epoch, or -1 before the first one. */
     public int leaderEpoch() {
         return replicas.leaderEpoch();
     }
@@ -111,15 +117,16 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     }
 
     /**
-     * Whether the high watermark is known to be as high as that of any earlier leader. Until then, a request for the end of the log
-     * gets OFFSET_NOT_AVAILABLE (KIP-207).
+     * Returns true if the high watermark is known to be as high as that of any earlier leader. Until then, a request
+     * for the end of the log gets OFFSET_NOT_AVAILABLE (KIP-207).
      */
     public boolean knowsHighWatermark() {
         return highWatermark.offset() >= epochStartOffset;
     }
 
     /**
-     * The lowest log start among the replicas on live nodes (KIP-107); -1 while one of them has not fetched in this epoch.
+     * Returns the lowest log start among the replicas on live nodes (KIP-107); -1 while one of them has not fetched in
+     * this epoch.
      *
      * @param logStartOffset of the local log
      */
@@ -128,14 +135,14 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         for (Map.Entry<Integer, FollowerProgress> entry : followers.entrySet()) {
             FollowerProgress follower = entry.getValue();
             if (replicas.brokerEpochs().containsKey(entry.getKey())) {
-                boolean isOfItsCurrentStart = replicas.isEligible(entry.getKey(), follower.brokerEpoch());
-                lowest = Math.min(lowest, isOfItsCurrentStart ? follower.logStartOffset() : -1);
+                boolean isCurrentIncarnation = replicas.isEligible(entry.getKey(), follower.brokerEpoch());
+                lowest = Math.min(lowest, isCurrentIncarnation ? follower.logStartOffset() : -1);
             }
         }
         return lowest;
     }
 
-    /** Whether the follower's last position is kept: it gets no response until {@link LeaderEffect.Answer}. */
+    /** Returns true if the follower's last position is kept: it gets no response until {@link LeaderEffect.Answer}. */
     public boolean keeps(int followerId) {
         FollowerProgress follower = followers.get(followerId);
         return follower != null && follower.isKept();
@@ -153,10 +160,10 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
     /** Describes how far a follower is behind, for the log. */
     public String describeLag(int followerId, long logEndOffset, long nowMs) {
         FollowerProgress follower = followers.get(followerId);
-        return follower == null ? "it is no replica" : follower.describeLag(logEndOffset, nowMs, replicaLagMaxMs);
+        return follower == null ? "it is not a replica" : follower.describeLag(logEndOffset, nowMs, replicaLagMaxMs);
     }
 
-    /** Whether {@link LeaderEvent.LogChanged} concerns any follower. */
+    /** Returns true if {@link LeaderEvent.LogChanged} concerns any follower. */
     public boolean hasFollowerAtEnd() {
         for (FollowerProgress follower : followers.values()) {
             if (follower.isAtEnd()) {
@@ -166,7 +173,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return false;
     }
 
-    /** Whether a request that believes in {@code requestedEpoch} (-1: in none) may be served by this leader. */
+    /** Returns NONE if this node leads in the requested epoch. Epoch -1 skips the comparison. */
     public Errors check(int requestedEpoch) {
         if (!leading) {
             return Errors.NOT_LEADER_OR_FOLLOWER;
@@ -246,7 +253,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         leading = true;
         epochStartOffset = elected.logEndOffset();
         durableEndOffset = elected.durableEndOffset();
-        followers = new TreeMap<>(); // nothing that was fetched in another epoch counts in this one
+        followers = new TreeMap<>(); // progress from other epochs does not count
         follow(elected.replicas(), nowMs);
         advance(effects, nowMs);
         proposeLate(effects);
@@ -275,7 +282,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         if (changed.partitionEpoch() > replicas.partitionEpoch()) {
             follow(changed, nowMs);
         } else if (changed.partitionEpoch() == replicas.partitionEpoch()) {
-            replicas = changed; // nodes came or went, or the minimum changed; a proposal is on its way still
+            replicas = changed; // brokers or the minimum changed; a pending proposal stays valid
         }
         if (inSync.isBelow(replicas.minInSyncReplicas())) {
             awaitingReplicas.all(
@@ -306,7 +313,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return effects;
     }
 
-    /** Whether this fetch could be repeated for ever without an effect or a new response. */
+    /** Returns true if this fetch could be repeated for ever without an effect or a new response. */
     private boolean hasNothingToSay(
             LeaderEvent.FollowerFetched<T> fetched, FollowerProgress follower, LeaderEvent.Keeping keeping) {
         long end = fetched.logEndOffset();
@@ -384,7 +391,7 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
                 effects.add(proposal());
             }
         }
-        advance(effects, nowMs); // a follower that it waited for may have fallen back
+        advance(effects, nowMs); // a follower that was about to join may have fallen behind
         proposeLate(effects);
         return effects;
     }
@@ -423,20 +430,19 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         }
         List<LeaderEffect<T>> effects = new ArrayList<>();
         switch (answered.error()) {
-            case NONE -> {} // the image will say it
+            case NONE -> {} // the change arrives with the next image
             case INELIGIBLE_REPLICA -> {
                 if (proposalLost) {
-                    proposalUnsent = true; // this one was refused; one sent before may still be on its way
+                    proposalUnsent = true; // this attempt was rejected, but an earlier one may still arrive
                 } else {
-                    inSync.drop(); // refused for good, so the controller cannot elect from it
+                    inSync.drop(); // definitely rejected, so the controller cannot elect from it
                     advance(effects, nowMs);
                 }
             }
-            // The image that this leader knows is out of date: whatever the controller has in its place comes with the
-            // next one.
+            // This leader's image is stale. The next image brings the controller's state.
             case FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION -> {}
             default -> {
-                proposalUnsent = true; // it may not have arrived; a repetition does no harm
+                proposalUnsent = true; // it may not have arrived, and a retry is harmless
                 proposalLost = true;
             }
         }
@@ -462,7 +468,9 @@ public final class LeaderReplica<T> implements Machine<LeaderEvent<T>, LeaderEff
         return effects;
     }
 
-    /** Followers count again from their next fetch, which compares the source's epochs. */
+    /**
+     * Resets the followers' progress after a mirrored log was truncated. Their next fetch compares the source's epochs.
+     */
     private List<LeaderEffect<T>> onRealigned(long logEndOffset, long nowMs) {
         List<LeaderEffect<T>> effects = new ArrayList<>();
         answerKept(effects);

@@ -7,16 +7,16 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link ReplicaRoles} reads of a node's disks while it decides. It changes nothing there: that is done by effects. */
+/** The read-only view that {@link ReplicaRoles} has of a node's disks. Only effects change them. */
 public interface LocalLogs {
 
     /** Visits every log, offline ones too, with the id of its topic. */
     void forEach(BiConsumer<Uuid, TopicPartition> visitor);
 
-    /** The topic id of the log that has this name; null if there is none. */
+    /** Returns the topic id of the log that has this name; null if there is none. */
     @Nullable
     Uuid topicId(TopicPartition name);
 
-    /** Whether something in the log of an open partition was found to be corrupt. */
+    /** Returns true if corruption was found in the log of this open partition. */
     boolean isCorrupt(TopicIdPartition partition);
 }

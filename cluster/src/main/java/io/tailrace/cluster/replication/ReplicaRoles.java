@@ -29,18 +29,19 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node does with its partitions as the metadata changes: which logs it opens, leads, follows, and which it deletes.
+ * Decides which logs a node opens, leads, follows and deletes as the metadata changes.
  *
  * <p><b>Opening.</b> A partition that the node is to follow is opened at once. One that it leads waits for the first request, so
  * an image with ten thousand new partitions costs nothing. If no other node has a replica, it is closed again when it is idle. A
  * log is created for a follower or for a write, never for a consumer's read. A log that cannot be opened is tried again with each
  * {@link RoleEvent.Ticked}.
  *
- * <p><b>This start of the node.</b> While a node reads the metadata log again, images of long ago pass by. An image that does not name this start
- * ({@code incarnationId}) gives no role: to lead on in an epoch that an earlier start led would let two histories share it. Nor does it
- * move a log away or replace it: since then the partition may have come back.
+ * <p><b>This start of the node.</b> While a node replays the metadata log, it sees old images. An image that does not
+ * name this start ({@code incarnationId}) gives no role: leading in an epoch of an earlier start would let two
+ * histories share that epoch. Nor does such an image delete a moved or replaced log, because the partition may have
+ * come back since.
  *
- * <p><b>Deleting.</b> A log goes in four cases only:
+ * <p><b>Deleting.</b> A log is deleted in four cases only:
  *
  * <table>
  * <caption>Reasons</caption>
@@ -49,8 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>REPLACED</td><td>a log of another topic has the name of one that is to be opened, and the image, which names this start, does not
  * know that topic</td></tr>
  * <tr><td>CORRUPT</td><td>the log is corrupt, another node leads, this replica is neither in the ISR nor in the ELR, and the leader epoch has grown
- * since the last image. A fetch that was sent before could else reach the leader after the deletion, and say that this node has what it
- * has no more</td></tr>
+ * since the last image. Otherwise an earlier fetch could reach the leader after the deletion, and report records that this node no longer has</td></tr>
  * </table>
  *
  * <p>Any other log on disk is left alone: an image that lost a topic must not cost its data as well.
@@ -71,19 +71,22 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     /** The open partitions, with the leader epoch in which this node leads them. */
     private final Map<TopicIdPartition, Integer> open = new LinkedHashMap<>();
 
-    /** To be here, and not to be opened so far. */
+    /** The partitions that belong on this node but failed to open. */
     private final Set<TopicIdPartition> unopened = new LinkedHashSet<>();
 
-    /** The broker epochs of those nodes that serve, by list of replicas: ten thousands of partitions share a few lists. */
+    /**
+     * The broker epochs of active nodes, cached by replica list, because tens of thousands of partitions share a few
+     * lists.
+     */
     private final Map<List<Integer>, Map<Integer, Long>> brokerEpochs = new HashMap<>();
 
-    /** Deleted as corrupt, and not opened since. */
+    /** The partitions whose corrupt log was deleted, and that have not been reopened yet. */
     private final Set<TopicIdPartition> corruptDeleted = new HashSet<>(0);
 
     /**
-     * @param incarnationId of this start of the node
-     * @param isMine which partitions this machine is responsible for, if the node has several
-     * @param minInSyncReplicas {@code min.insync.replicas} of a topic, as an image has it
+     * @param incarnationId identifies this start of the node
+     * @param isMine selects the partitions of this instance, if the node has several shards
+     * @param minInSyncReplicas looks up a topic's {@code min.insync.replicas} in an image
      */
     public ReplicaRoles(
             int nodeId,
@@ -98,27 +101,27 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         this.minInSyncReplicas = minInSyncReplicas;
     }
 
-    /** The newest image that was taken in. */
+    /** Returns the newest image that was applied. */
     public ClusterImage image() {
         return image;
     }
 
-    /** The broker epoch of this start of the node, or -1 while the image does not know it. */
+    /** Returns the broker epoch of this start of the node, or -1 while the image does not know it. */
     public long brokerEpoch() {
         BrokerImage self = image.brokers().get(nodeId);
         return self != null && self.incarnationId().equals(incarnationId) ? self.epoch() : -1;
     }
 
-    /** The partitions that are to be here and could not be opened. */
+    /** Returns the partitions that belong on this node but failed to open. */
     public Set<TopicIdPartition> unopened() {
         return Collections.unmodifiableSet(unopened);
     }
 
     /**
-     * Why a partition that a request wants is not open.
+     * Returns the error for a request to a partition that is not open.
      *
-     * @param leaderEpoch that the client believes in, or -1
-     * @return NONE if this node leads the partition and has no log of it: nothing was ever written to it
+     * @param leaderEpoch the epoch that the client expects, or -1
+     * @return NONE if this node leads the partition and has no log of it, because nothing was ever written to it
      */
     public Errors absence(TopicIdPartition partition, int leaderEpoch) {
         Optional<TopicImage> topic = image.topic(partition.topicId());
@@ -146,10 +149,10 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
     }
 
     /**
-     * Whether the controller has to hear that a replica here has failed: something would change by it.
+     * Returns true if the failure of a local replica must be reported, because the controller would act on it.
      *
-     * @param isReadable whether the log can be read, so that the last replica leads on with it
-     * @param isCorrupt whether it is readable but for a part that is corrupt: it is deleted once the leader epoch has grown
+     * @param isReadable true if the log can still be read, so that the last replica may keep leading
+     * @param isCorrupt true if a part of a readable log is corrupt; the log is deleted once the leader epoch has grown
      */
     public boolean isToBeReported(TopicIdPartition partition, boolean isReadable, boolean isCorrupt) {
         PartitionImage known = find(image, partition);
@@ -161,10 +164,10 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
                 || known.elr().stream().anyMatch(it -> it != nodeId);
         return (isTrusted && othersAreTrusted && !known.isReserve(nodeId))
                 || (!isReadable && known.leader() == nodeId)
-                || (isCorrupt && isLedWithoutTrustInThis(known));
+                || (isCorrupt && isLedByOtherAndIneligible(known));
     }
 
-    /** Whether the replica here is in sync, and is not the only one. */
+    /** Returns true if the replica here is in sync, and is not the only one. */
     public boolean isInSyncWithOthers(TopicIdPartition partition) {
         PartitionImage known = find(image, partition);
         return known != null && known.isr().contains(nodeId) && known.isr().size() > 1;
@@ -206,14 +209,14 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         List<TopicDifference> topics = newest.topicsSince(before);
         Set<Integer> nodes = nodesSince(before);
         boolean defaultsChanged = !newest.brokerConfigs().equals(before.brokerConfigs());
-        List<TopicIdPartition> concerned =
+        List<TopicIdPartition> affected =
                 defaultsChanged || !nodes.isEmpty() ? List.copyOf(open.keySet()) : openOf(topics);
-        concerned.forEach(partition -> look(partition, before, nodes, defaultsChanged, effects));
+        affected.forEach(partition -> updatePartition(partition, before, nodes, defaultsChanged, effects));
         deleteLogs(before, topics, nodes.contains(nodeId), effects);
         openFollowers(before, topics, effects);
     }
 
-    /** The nodes that came, went, or are registered otherwise. */
+    /** Returns the nodes whose registration was added, removed or changed. */
     private Set<Integer> nodesSince(ClusterImage before) {
         Set<Integer> changed = new HashSet<>(0);
         if (!image.brokers().equals(before.brokers())) {
@@ -226,7 +229,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         return changed;
     }
 
-    /** The open partitions of topics that were changed. */
+    /** Returns the open partitions of topics that were changed. */
     private List<TopicIdPartition> openOf(List<TopicDifference> topics) {
         List<TopicIdPartition> found = new ArrayList<>();
         for (TopicDifference topic : topics) {
@@ -242,9 +245,9 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         return found;
     }
 
-    /** Brings an open partition in line with the image. */
-    @SuppressWarnings("ReferenceEquality") // images share what did not change
-    private void look(
+    /** Updates the role and settings of an open partition from the new image. */
+    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
+    private void updatePartition(
             TopicIdPartition partition,
             ClusterImage before,
             Set<Integer> nodes,
@@ -259,7 +262,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         } else if (logs.isCorrupt(partition) && mayBeRecopied(partition, before)) {
             close(partition, Errors.NOT_LEADER_OR_FOLLOWER, effects);
             effects.add(new RoleEffect.Delete(partition, Reason.CORRUPT));
-            corruptDeleted.add(partition); // and opened below, as all that follow
+            corruptDeleted.add(partition); // openFollowers reopens it
         } else {
             TopicImage old = before.topics().get(topic.name());
             boolean settingsChanged =
@@ -282,30 +285,30 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         effects.add(new RoleEffect.Close(partition, why));
     }
 
-    /** Whether a corrupt log may go; see CORRUPT above. */
+    /** Returns true if a corrupt log may be deleted; see CORRUPT in the class comment. */
     private boolean mayBeRecopied(TopicIdPartition partition, ClusterImage before) {
         PartitionImage old = find(before, partition);
         PartitionImage now = find(image, partition);
         return brokerEpoch() >= 0
                 && old != null
                 && now != null
-                && isLedWithoutTrustInThis(now)
+                && isLedByOtherAndIneligible(now)
                 && now.leaderEpoch() > old.leaderEpoch();
     }
 
-    private boolean isLedWithoutTrustInThis(PartitionImage partition) {
+    private boolean isLedByOtherAndIneligible(PartitionImage partition) {
         return partition.leader() != nodeId
                 && partition.leader() != PartitionImage.NO_LEADER
                 && !partition.isr().contains(nodeId)
                 && !partition.elr().contains(nodeId);
     }
 
-    /** @param isRegisteredAnew whether this image may be the first that names this start of the node */
+    /** @param isNewlyRegistered whether this image may be the first that names this start of the node */
     private void deleteLogs(
-            ClusterImage before, List<TopicDifference> topics, boolean isRegisteredAnew, List<RoleEffect> effects) {
-        // Logs may be here of partitions that the image before did not have yet.
+            ClusterImage before, List<TopicDifference> topics, boolean isNewlyRegistered, List<RoleEffect> effects) {
+        // Scan all logs, because some may belong to partitions that the previous image did not have yet.
         boolean isAnyDeleted = topics.stream().anyMatch(topic -> topic.deletedId() != null);
-        if (isAnyDeleted || isRegisteredAnew) {
+        if (isAnyDeleted || isNewlyRegistered) {
             logs.forEach((topicId, name) -> {
                 TopicIdPartition partition = new TopicIdPartition(topicId, name);
                 if (image.topicNames().containsKey(topicId)) {
@@ -334,7 +337,7 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         }
     }
 
-    /** A replica that follows cannot wait until a request needs it. */
+    /** Opens followed partitions at once, because no request would open them. */
     private void openFollowers(ClusterImage before, List<TopicDifference> topics, List<RoleEffect> effects) {
         if (brokerEpoch() < 0) {
             return;
@@ -421,7 +424,10 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         }
     }
 
-    /** A listed replica syncs at once as soon as its leader needs that, so that it can leave the list. */
+    /**
+     * Returns true if this replica may sync late. A listed replica stops as soon as its leader needs its disk, so that
+     * it can leave the list.
+     */
     private boolean isLate(TopicImage topic, PartitionImage partition) {
         return partition.late().contains(nodeId)
                 && LateSyncs.wanted(topic, partition, leastInSync(topic, partition))
@@ -456,7 +462,9 @@ public final class ReplicaRoles implements Machine<RoleEvent, RoleEffect> {
         return Map.copyOf(epochs);
     }
 
-    /** Whether this node leads an open partition without followers, which may be closed until the next request. */
+    /**
+     * Returns true if this node leads an open partition without followers, which may be closed until the next request.
+     */
     private boolean isOnlyHere(TopicIdPartition partition) {
         PartitionImage known = find(image, partition);
         return known != null

@@ -15,7 +15,7 @@ public final class ReplicaWindow {
 
     static final long MIN_BYTES = 512 << 10;
 
-    /** Four responses to a follower. More would only add delay. */
+    /** The maximum window: four responses to a follower. More would only add delay. */
     static final long MAX_BYTES = 16 << 20;
 
     /** Small requests may exceed the limit by this much between two confirmations. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaWindows {
 
-    /** The target delay is this part of {@code replica.lag.time.max.ms}: 500 ms by default. */
+    /** {@code replica.lag.time.max.ms} divided by this is the target delay: 500 ms by default. */
     private static final int TARGETS_PER_MAX_LAG = 20;
 
     private final ReplicaWindow local;
@@ -55,7 +55,10 @@ public final class ReplicaWindows {
         }
     }
 
-    /** Releases the bytes that {@code event} confirms or makes void. Call this after the partition has taken the event. */
+    /**
+     * Releases the bytes that {@code event} confirms or invalidates. Call this after the partition has handled the
+     * event.
+     */
     public void onEvent(LeaderReplica<?> partition, LeaderEvent<?> event, long nowMs) {
         switch (event) {
             case LeaderEvent.Synced<?> it -> local.confirmed(partition, it.durableEndOffset(), nowMs);

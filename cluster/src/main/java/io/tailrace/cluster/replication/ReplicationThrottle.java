@@ -13,21 +13,22 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One side of a node's replication throttle (KIP-73), as {@code kafka-reassign-partitions.sh --throttle} sets it: a rate on the node, and on each
- * topic the replicas that it is for.
+ * One side of a node's replication throttle (KIP-73), as {@code kafka-reassign-partitions.sh --throttle} sets it: a
+ * rate for the node, and a list of throttled replicas for each topic.
  *
- * <p>Only a copy that is not in sync is held back: to slow down one that is would take it out of the ISR. Kafka lets copies in sync through as well, but
- * counts what they take; here they count for nothing, so that the rate is what the moving replicas get.
+ * <p>Only out-of-sync replicas are throttled, because throttling an in-sync replica would push it out of the ISR. Kafka
+ * also lets in-sync replicas pass, but counts their bytes. Here they are not counted, so the moving replicas get the
+ * whole rate.
  *
- * <p>Belongs to one context.
+ * <p>Confined to one context.
  */
 public final class ReplicationThrottle {
 
-    /** Which end of the copying this is. */
+    /** The side of replication that is throttled. */
     public enum Side {
-        /** What this node sends as leader. */
+        /** The bytes that this node sends as a leader. */
         LEADER("leader.replication.throttled.rate", TopicConfigs.LEADER_THROTTLED_REPLICAS_CONFIG),
-        /** What this node asks for as follower. */
+        /** The bytes that this node fetches as a follower. */
         FOLLOWER("follower.replication.throttled.rate", TopicConfigs.FOLLOWER_THROTTLED_REPLICAS_CONFIG);
 
         private final String rateKey;
@@ -51,8 +52,8 @@ public final class ReplicationThrottle {
         this.nodeId = nodeId;
     }
 
-    /** Takes rate and lists from an image; costs nothing if it is the one of the last time. */
-    @SuppressWarnings("ReferenceEquality") // an image never changes
+    /** Reads the rate and the replica lists from an image. Does nothing if the image is unchanged. */
+    @SuppressWarnings("ReferenceEquality") // images are immutable
     public void follow(ClusterImage image, long nowMs) {
         if (image == seen) {
             return;
@@ -68,7 +69,7 @@ public final class ReplicationThrottle {
         rate = now;
     }
 
-    /** Set on this node, else on all. */
+    /** Returns this node's rate, or else the cluster-wide default. */
     private long rate(ClusterImage image) {
         String own = image.configs(ConfigTarget.broker(nodeId)).get(side.rateKey);
         String set =
@@ -76,12 +77,12 @@ public final class ReplicationThrottle {
         return set == null ? TokenBucket.UNLIMITED : Math.max(1, Long.parseLong(set.trim()));
     }
 
-    /** Whether there is any rate: if not, nothing need be looked at. */
+    /** Returns true if a rate is set. Otherwise callers can skip all other checks. */
     public boolean isLimited() {
         return bucket.isLimited();
     }
 
-    /** Whether what is copied to {@code followerId} counts, and has to wait while the bucket is empty. */
+    /** Returns true if replication of this partition to {@code followerId} is throttled. */
     public boolean concerns(TopicImage topic, int partition, int followerId) {
         if (!bucket.isLimited()
                 || partition < 0
@@ -96,12 +97,12 @@ public final class ReplicationThrottle {
                         .contains(partition);
     }
 
-    /** When the next bytes may go; {@code nowMs} if at once. */
+    /** Returns the time at which more bytes may be sent; {@code nowMs} if they may be sent now. */
     public long openAtMs(long nowMs) {
         return bucket.openAtMs(nowMs);
     }
 
-    /** So much went that the throttle {@linkplain #concerns concerns}. */
+    /** Records bytes that were copied for a {@linkplain #concerns throttled} replica. */
     public void passed(long bytes, long nowMs) {
         bucket.take(bytes, nowMs);
     }

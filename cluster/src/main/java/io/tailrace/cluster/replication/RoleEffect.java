@@ -5,12 +5,12 @@ import io.tailrace.cluster.metadata.TopicImage;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What the host of {@link ReplicaRoles} must do, in this order, before the next step. */
+/** An action that the host of {@link ReplicaRoles} must perform, in list order and before the next step. */
 public sealed interface RoleEffect {
 
     TopicIdPartition partition();
 
-    /** Concerns a partition that is open. */
+    /** An effect on a partition that is already open. */
     sealed interface OnOpen extends RoleEffect {}
 
     /**
@@ -20,16 +20,16 @@ public sealed interface RoleEffect {
      */
     record Open(TopicIdPartition partition, TopicImage topic, boolean recopies) implements RoleEffect {}
 
-    /** Take over what the image says of the topic: its settings and the state of its partitions. */
+    /** Apply the topic's new settings and partition states. */
     record Update(TopicIdPartition partition, TopicImage topic) implements OnOpen {}
 
     /** Begin to lead, in a new leader epoch; report by {@link RoleEvent.RoleFailed} if the log is offline. */
     record Lead(TopicIdPartition partition, ReplicaSet replicas) implements OnOpen {}
 
-    /** Lead on, in the same epoch, with these replicas. */
+    /** Keep leading in the same epoch, with an updated replica set. */
     record LeadOn(TopicIdPartition partition, ReplicaSet replicas) implements OnOpen {}
 
-    /** Do not lead, and copy from the leader. Repeated without a change; following the same leader on is right. */
+    /** Stop leading, and follow this leader. May be repeated unchanged, in which case the host just keeps following. */
     record Follow(TopicIdPartition partition, int leaderId, int leaderEpoch, boolean late) implements OnOpen {
         public Follow(TopicIdPartition partition, int leaderId, int leaderEpoch) {
             this(partition, leaderId, leaderEpoch, false);
@@ -39,10 +39,10 @@ public sealed interface RoleEffect {
     /** Neither lead nor follow: the partition has no leader. */
     record StandBy(TopicIdPartition partition) implements OnOpen {}
 
-    /** Stop to lead or follow, and answer what waits with {@code why}. The log stays. */
+    /** Stop leading or following, and fail the pending requests with {@code why}. The log is kept. */
     record Close(TopicIdPartition partition, Errors why) implements OnOpen {}
 
-    /** Delete the log of this topic id; ignored if there is none, or one of another id. */
+    /** Delete the partition's log. Ignored if there is none, or if it has another topic id. */
     record Delete(TopicIdPartition partition, Reason reason) implements RoleEffect {}
 
     /** Why a log is deleted. */

@@ -4,7 +4,7 @@ package io.tailrace.cluster.replication;
 import io.tailrace.cluster.metadata.ClusterImage;
 import org.apache.kafka.common.TopicIdPartition;
 
-/** What {@link ReplicaRoles} takes in. */
+/** An input event of {@link ReplicaRoles}. */
 public sealed interface RoleEvent {
 
     /** The node applied a newer image. One that is not newer is ignored. */
@@ -13,7 +13,7 @@ public sealed interface RoleEvent {
     /**
      * A request needs a partition that is not open.
      *
-     * @param toWrite whether a log is created if there is none; a reader of nothing needs no log
+     * @param toWrite true to create a missing log; a read of an empty partition needs none
      */
     record Wanted(TopicIdPartition partition, boolean toWrite) implements RoleEvent {}
 
@@ -29,6 +29,6 @@ public sealed interface RoleEvent {
     /** An open partition has been idle for a while. */
     record Unused(TopicIdPartition partition) implements RoleEvent {}
 
-    /** Time has passed: what could not be opened is tried again. */
+    /** A periodic tick, which retries the partitions that failed to open. */
     record Ticked() implements RoleEvent {}
 }

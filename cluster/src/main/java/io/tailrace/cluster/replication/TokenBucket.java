@@ -2,11 +2,12 @@
 package io.tailrace.cluster.replication;
 
 /**
- * Limits the rate of bytes or other units. By default it holds up to one second's worth. A caller that may take anything may take
- * any amount, and the excess is a debt. So a batch larger than a second's worth passes and is paid for afterwards, and the
- * average rate holds.
+ * Limits the rate of bytes or other units. By default it holds up to one second's worth. While the balance is positive
+ * a caller may take any amount, and the excess becomes a debt. So a batch larger than the bucket passes and is paid for
+ * afterwards, and the average rate holds.
  *
- * <p>Not safe for several threads. Times are milliseconds of any one clock; one that goes back stands still here.
+ * <p>Not thread-safe. Times are milliseconds of any one clock; the bucket does not refill while that clock is behind an
+ * earlier reading.
  */
 public final class TokenBucket {
 
@@ -22,7 +23,9 @@ public final class TokenBucket {
         this(1);
     }
 
-    /** @param burstSeconds how much it holds: so many seconds' worth */
+    /**
+     * @param burstSeconds the capacity, in seconds at the configured rate
+     */
     public TokenBucket(int burstSeconds) {
         this.burstSeconds = burstSeconds;
     }
@@ -46,7 +49,7 @@ public final class TokenBucket {
         return bytesPerSecond != UNLIMITED;
     }
 
-    /** When something may be taken: {@code nowMs} if at once. */
+    /** Returns the time at which tokens may be taken; {@code nowMs} if they may be taken now. */
     public long openAtMs(long nowMs) {
         if (!isLimited()) {
             return nowMs;
@@ -55,7 +58,7 @@ public final class TokenBucket {
         return bytes > 0 ? nowMs : nowMs + (long) Math.ceil((1 - bytes) * 1_000 / bytesPerSecond);
     }
 
-    /** Takes, into debt if need be. */
+    /** Takes tokens. The balance may become negative. */
     public void take(long taken, long nowMs) {
         if (isLimited()) {
             fill(nowMs);

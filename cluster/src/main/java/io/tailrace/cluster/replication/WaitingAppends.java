@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends that wait for an offset to be passed, in order of the offset. Offsets are passed in order, so the queue is served from the front.
+ * A queue of appends that wait until an offset is reached, sorted by their end offsets.
  *
  * @param <T> the host's handle for an append
  */
@@ -17,7 +17,7 @@ final class WaitingAppends<T> {
 
     private record Waiting<T>(T ticket, long endOffset) {}
 
-    /** Null while nothing waits: there are two of these for each partition, mostly empty. */
+    /** Null while empty, to save heap: each partition has two of these queues, and most are empty. */
     private @Nullable ArrayDeque<Waiting<T>> queue;
 
     void add(T ticket, long endOffset) {
@@ -30,11 +30,11 @@ final class WaitingAppends<T> {
         if (all.isEmpty() || all.getLast().endOffset <= endOffset) {
             all.addLast(waiting);
         } else {
-            insertInOrder(all, waiting); // a duplicate of something that waits already
+            insertInOrder(all, waiting); // a retry of an earlier batch that still waits
         }
     }
 
-    /** Takes out those that end at or below {@code endOffset}, in order. */
+    /** Removes the appends that end at or below {@code endOffset}, and passes them to {@code action} in order. */
     void passed(long endOffset, Consumer<T> action) {
         ArrayDeque<Waiting<T>> all = queue;
         if (all == null) {
@@ -46,7 +46,7 @@ final class WaitingAppends<T> {
         forgetIfEmpty(all);
     }
 
-    /** Takes out those that end above {@code logEndOffset}, the last one first. */
+    /** Removes the appends that end above {@code logEndOffset}, and passes them to {@code action}, last first. */
     void lost(long logEndOffset, Consumer<T> action) {
         ArrayDeque<Waiting<T>> all = queue;
         if (all == null) {
@@ -58,12 +58,12 @@ final class WaitingAppends<T> {
         forgetIfEmpty(all);
     }
 
-    /** Takes out all, in order. */
+    /** Removes all appends, and passes them to {@code action} in order. */
     void all(Consumer<T> action) {
         passed(Long.MAX_VALUE, action);
     }
 
-    /** Takes out one; whether it was there. */
+    /** Removes one append. Returns true if it was waiting. */
     boolean remove(T ticket) {
         ArrayDeque<Waiting<T>> all = queue;
         return all != null && all.removeIf(waiting -> waiting.ticket.equals(ticket));
