@@ -19,18 +19,18 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The broker keys that are nothing but the defaults of topic and group keys, derived from those keys' own definitions.
+ * Derives the broker keys that only supply defaults for topic and group keys from the definitions of those keys.
  *
- * <p>A key with one synonym passes on its type, default and allowed values. Of several synonyms (hours, minutes, milliseconds) the last
- * carries the default, in its own unit, and the others have none: unset means "ask the next".
+ * <p>A single synonym inherits the key's type, default and allowed values. Of several synonyms (hours, minutes,
+ * milliseconds) only the last has a default, in its own unit; an unset synonym falls through to the next.
  */
 public final class BrokerKeys {
 
-    private static final Map<String, List<String>> ALIKE = alike();
+    private static final Map<String, List<String>> SYNONYMS = alike();
     private static final Set<String> DYNAMIC = dynamic();
 
-    /** Keys that are set at run time only, for the controller. */
-    static final ConfigSchema OF_CONTROLLER = ConfigSchema.builder()
+    /** Keys that the controller reads, and that can only be set at run time. */
+    static final ConfigSchema CONTROLLER_KEYS = ConfigSchema.builder()
             .define(
                     ScalingNodes.KEY,
                     Type.STRING,
@@ -46,22 +46,22 @@ public final class BrokerKeys {
                     "Set while the node runs with node.storage=none: it keeps no partitions.")
             .build();
 
-    /** A topic may say that its records are to go at once; a node may not. */
+    /** A topic may set {@code retention.ms} to 0, but the broker's default must be -1 or positive. */
     private static final String RETENTION_MS = TopicConfig.RETENTION_MS_CONFIG;
 
     private BrokerKeys() {}
 
-    /** Whether a key can be set at run time, as in Kafka. */
+    /** Returns true if a key can be set at run time, as in Kafka. */
     public static boolean isDynamic(String name) {
         return DYNAMIC.contains(name)
                 || name.equals(ScalingNodes.RATE_KEY)
                 || KafkaKeys.isDynamic(name)
-                || OF_CONTROLLER.key(name).isPresent();
+                || CONTROLLER_KEYS.key(name).isPresent();
     }
 
-    /** The names that are asked together with {@code name}, since they are other units of the same thing; in order of precedence. */
+    /** Returns {@code name} and its synonyms in other units, in order of precedence. */
     static List<String> alike(String name) {
-        return ALIKE.getOrDefault(name, List.of(name));
+        return SYNONYMS.getOrDefault(name, List.of(name));
     }
 
     /** Adds the defaults of topic keys to a broker's other keys; a name that {@code broker} defines already is left as it is. */
@@ -141,7 +141,10 @@ public final class BrokerKeys {
                 () -> "-1 or [1,...]");
     }
 
-    /** The topic key's own check where it fits as it is; else one that converts the unit first and lets "unset" pass. */
+    /**
+     * Returns the topic key's validator if it applies unchanged. Otherwise wraps it, to convert the unit and accept an
+     * unset value.
+     */
     private static @Nullable Validator allowing(boolean asIs, @Nullable Validator topic, BrokerSynonym synonym) {
         if (asIs || topic == null) {
             return topic;

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
  */
 public record BrokerSynonym(String name, Unit unit) {
 
-    /** How a broker key's number becomes a topic key's. */
+    /** The conversion from a broker key's unit to the topic key's. */
     public enum Unit {
-        /** The same text means the same thing. */
+        /** Both keys use the same unit. */
         SAME(1),
         MINUTES_TO_MS(TimeUnit.MINUTES.toMillis(1)),
         HOURS_TO_MS(TimeUnit.HOURS.toMillis(1));
@@ -40,9 +40,10 @@ public record BrokerSynonym(String name, Unit unit) {
     }
 
     /**
-     * The topic key's value that a broker key's value stands for.
+     * Converts a broker key's value to the topic key's unit.
      *
-     * @param brokerValue valid for the broker key. A negative number means "unlimited" in any unit, and stays what it is.
+     * @param brokerValue must be valid for the broker key; a negative number means "unlimited" and is returned
+     *     unchanged
      */
     public String toTopicValue(String brokerValue) {
         if (unit == Unit.SAME) {

@@ -13,10 +13,10 @@ final class ClientMetricsConfigs {
     static final String METRICS = "metrics";
     static final String MATCH = "match";
 
-    static final int LOWEST_INTERVAL_MS = 100;
-    static final int HIGHEST_INTERVAL_MS = 3_600_000;
+    static final int MIN_INTERVAL_MS = 100;
+    static final int MAX_INTERVAL_MS = 3_600_000;
 
-    /** What a client may be matched by. */
+    /** The client properties that a subscription can match on. */
     static final List<String> SELECTORS = List.of(
             "client_instance_id",
             "client_id",

@@ -20,17 +20,17 @@ public final class ConfigDescriptions {
 
     private ConfigDescriptions() {}
 
-    /** A topic, given what is set on it. */
+    /** Describes a topic with these overrides. */
     public static List<DescribedConfig> topic(ConfigLayers layers, Map<String, String> overrides) {
         return new SharedDescriptions(layers).topic(overrides);
     }
 
-    /** A group, given what is set on it; it need not exist. */
+    /** Describes a group with these overrides. The group need not exist. */
     public static List<DescribedConfig> group(ConfigLayers layers, Map<String, String> overrides) {
         return new SharedDescriptions(layers).group(overrides);
     }
 
-    /** A client metrics subscription, given what is set on it; it need not exist. */
+    /** Describes a client metrics subscription with these overrides. It need not exist. */
     public static List<DescribedConfig> clientMetrics(Map<String, String> overrides) {
         List<DescribedConfig> described = new ArrayList<>();
         for (ConfigKey key : ClientMetricsConfigs.SCHEMA.publicKeys()) {
@@ -42,7 +42,7 @@ public final class ConfigDescriptions {
         return described;
     }
 
-    /** A node: all the keys it knows, and what was set without being known. */
+    /** Describes a node: all known keys, and any unknown keys that are set. */
     public static List<DescribedConfig> broker(ConfigLayers layers) {
         TreeSet<String> names = new TreeSet<>();
         layers.broker().publicKeys().forEach(key -> names.add(key.name));
@@ -52,7 +52,7 @@ public final class ConfigDescriptions {
         return names.stream().map(name -> broker(layers, name)).toList();
     }
 
-    /** Only the cluster-wide dynamic settings; empty if there are none. */
+    /** Describes the cluster-wide dynamic settings only. */
     public static List<DescribedConfig> brokerDefaults(ConfigLayers layers) {
         return new TreeSet<>(layers.dynamicDefaults().keySet())
                 .stream()
@@ -73,7 +73,7 @@ public final class ConfigDescriptions {
         Optional<ConfigKey> own = layers.broker().key(name);
         boolean readOnly = !BrokerKeys.isDynamic(name);
         ConfigKey key = own.or(() -> KafkaKeys.key(name))
-                .or(() -> BrokerKeys.OF_CONTROLLER.key(name))
+                .or(() -> BrokerKeys.CONTROLLER_KEYS.key(name))
                 .orElse(null);
         if (key == null) {
             ConfigSource source = synonyms.isEmpty()
@@ -89,7 +89,7 @@ public final class ConfigDescriptions {
         return describe(name, key, value, readOnly, synonyms);
     }
 
-    /** One key of a topic or group. */
+    /** Describes one key of a topic or group, with the broker keys that it inherits from. */
     static DescribedConfig inherited(
             ConfigSchema schema, ConfigKey key, ConfigLayers layers, Map<String, String> overrides, ConfigSource own) {
         List<BrokerSynonym> from = schema.synonyms(key.name);
@@ -112,7 +112,9 @@ public final class ConfigDescriptions {
         return describe(key.name, key, value, readOnly, synonyms);
     }
 
-    /** @param name the key's, or that of the same key for one listener */
+    /**
+     * @param name the key's name, possibly with a listener prefix
+     */
     private static DescribedConfig describe(
             String name, ConfigKey key, @Nullable String value, boolean readOnly, List<SetValue> synonyms) {
         boolean sensitive = ConfigSchema.sensitive(key);
@@ -127,7 +129,7 @@ public final class ConfigDescriptions {
                 key.documentation == null ? "" : key.documentation);
     }
 
-    /** A value in its usual spelling; as it is if an older version let something through that cannot be read. */
+    /** Returns a value in canonical form, or unchanged if an older release accepted a value that does not parse. */
     private static @Nullable String print(ConfigKey key, String value) {
         try {
             return ConfigSchema.print(

@@ -27,7 +27,7 @@ public record ConfigLayers(
         Map<String, String> dynamicDefaults,
         Map<String, String> statics) {
 
-    /** The layers of one node as an image has them. */
+    /** Returns the layers of one node, with the dynamic settings of an image. */
     public static ConfigLayers of(ClusterImage image, int nodeId, ConfigSchema broker, Map<String, String> statics) {
         return new ConfigLayers(
                 broker,
@@ -36,12 +36,12 @@ public record ConfigLayers(
                 statics);
     }
 
-    /** The layers of a node without dynamic settings. */
+    /** Returns the layers of a node without dynamic settings. */
     public static ConfigLayers ofStatics(ConfigSchema broker, Map<String, String> statics) {
         return new ConfigLayers(broker, Map.of(), Map.of(), statics);
     }
 
-    /** Everywhere that any of {@code names} is set, defaults included, most decisive first. */
+    /** Returns every value of {@code names} in all layers, including defaults, in order of precedence. */
     List<SetValue> everywhere(List<String> names) {
         List<SetValue> found = new ArrayList<>();
         collect(names, dynamic, ConfigSource.DYNAMIC_BROKER, found);
@@ -66,7 +66,7 @@ public record ConfigLayers(
         }
     }
 
-    /** What gives a topic's or group's key its value when nothing is set on the topic or group itself; null if only the key's default does. */
+    /** Returns the value that a topic or group key inherits from these broker keys, or null if none of them has one. */
     @Nullable
     String inherited(List<BrokerSynonym> synonyms) {
         List<SetValue> found =
@@ -83,14 +83,14 @@ public record ConfigLayers(
         return null;
     }
 
-    /** A broker key's value in force on this node, as text; null if it has none. */
+    /** Returns a broker key's value in force on this node, as text; null if it has none. */
     public @Nullable String value(String name) {
         List<SetValue> found = everywhere(List.of(name));
         return found.isEmpty() ? null : found.getFirst().value();
     }
 
     /**
-     * The value in force of a topic's or group's key, as text; null if it has none.
+     * Returns the value in force of a topic's or group's key, as text; null if it has none.
      *
      * @param overrides set on the topic or group itself
      */

@@ -15,10 +15,11 @@ import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of one kind of resource: name, type, default, allowed values, documentation, and which broker keys give their defaults.
+ * The keys of one kind of resource: name, type, default, allowed values, documentation, and which broker keys give
+ * their defaults.
  *
- * <p>The keys themselves are a {@link ConfigDef} of kafka-clients, so that values are parsed, checked, printed and complained about in
- * exactly the words that Kafka's users know.
+ * <p>The keys themselves are a {@link ConfigDef} of kafka-clients, so that values are parsed, validated and printed as
+ * in Kafka, with the same error messages.
  */
 public final class ConfigSchema {
 
@@ -30,7 +31,7 @@ public final class ConfigSchema {
         this.synonyms = Map.copyOf(synonyms);
     }
 
-    /** A schema with keys that neither supply nor inherit defaults: a broker's own. */
+    /** Returns a schema whose keys have no synonyms, such as that of a broker. */
     public static ConfigSchema of(ConfigDef keys) {
         return new ConfigSchema(new ConfigDef(keys), Map.of());
     }
@@ -39,12 +40,12 @@ public final class ConfigSchema {
         return new Builder(new ConfigDef());
     }
 
-    /** A schema that begins with these keys. */
+    /** Returns a schema that begins with these keys. */
     static Builder builder(ConfigDef keys) {
         return new Builder(keys);
     }
 
-    /** A copy of the definitions, which the caller may extend. */
+    /** Returns a copy of the definitions, which the caller may extend. */
     public ConfigDef definition() {
         return new ConfigDef(keys);
     }
@@ -54,30 +55,30 @@ public final class ConfigSchema {
     }
 
     /**
-     * All keys but internal ones, by name in alphabetical order. Internal are keys for tests, and those that Kafka does not have: a tool that
-     * copies all settings to Kafka would fail with an unknown key.
+     * Returns all keys except internal ones, sorted by name. Internal keys are those for tests and those that Kafka
+     * lacks, because a tool that copies all settings to Kafka would fail on an unknown key.
      */
     public List<ConfigKey> publicKeys() {
-        return keysToTell(Set.of());
+        return visibleKeys(Set.of());
     }
 
-    /** The same, with the internal keys that are set. */
-    List<ConfigKey> keysToTell(Set<String> set) {
+    /** Like {@link #publicKeys}, but includes the internal keys in {@code set}. */
+    List<ConfigKey> visibleKeys(Set<String> set) {
         return keys.configKeys().values().stream()
                 .filter(key -> !key.internalConfig || set.contains(key.name))
                 .sorted((a, b) -> a.name.compareTo(b.name))
                 .toList();
     }
 
-    /** The broker keys that give {@code name} its default, most decisive first; empty if none do. */
+    /** Returns the broker keys that supply the default of {@code name}, in order of precedence. */
     public List<BrokerSynonym> synonyms(String name) {
         return synonyms.getOrDefault(name, List.of());
     }
 
     /**
-     * The typed value that a text stands for.
+     * Parses and validates a value.
      *
-     * @throws ConfigException if there is no such key, or the text is not allowed
+     * @throws ConfigException if the key is unknown or the value is invalid
      */
     public Object parse(String name, @Nullable String text) {
         ConfigKey key = keys.configKeys().get(name);
@@ -91,17 +92,17 @@ public final class ConfigSchema {
         return value;
     }
 
-    /** The value as text for a response; null if it has none. */
+    /** Returns the value as text for a response; null if it has none. */
     public static @Nullable String print(@Nullable Object value, Type type) {
         return value == null ? null : ConfigDef.convertToString(value, type);
     }
 
-    /** The default as text; null if the key has none. */
+    /** Returns the default as text; null if the key has none. */
     public static @Nullable String printDefault(ConfigKey key) {
         return key.hasDefault() ? print(key.defaultValue, key.type) : null;
     }
 
-    /** Whether a key's value must never be revealed. */
+    /** Returns true if a key's value must never be revealed. */
     public static boolean sensitive(ConfigKey key) {
         return key.type == Type.PASSWORD;
     }
@@ -130,7 +131,7 @@ public final class ConfigSchema {
             return this;
         }
 
-        /** A key that is described only where it is set. */
+        /** Defines a key that DescribeConfigs returns only where it is set. */
         Builder defineInternal(
                 String name, Type type, @Nullable Object byDefault, @Nullable Validator allowed, String documentation) {
             keys.defineInternal(name, type, byDefault, allowed, Importance.MEDIUM, documentation);

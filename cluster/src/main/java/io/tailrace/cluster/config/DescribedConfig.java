@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value in force; null if there is none, or if it is secret
  * @param readOnly whether it takes a restart to change it
- * @param synonyms where it is set, most decisive first; what is in force comes from the first
+ * @param synonyms where it is set, in order of precedence
  * @param type null if the key is not known
  * @param documentation empty if there is none
  */

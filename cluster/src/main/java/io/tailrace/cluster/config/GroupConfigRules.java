@@ -8,8 +8,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group's values must be besides well formed: within the limits that the node sets for all groups, and a session longer than the
- * heartbeats that keep it alive.
+ * Validates a group's overrides beyond their syntax. They must be within the broker's limits, and the session timeout
+ * must exceed the heartbeat interval.
  */
 final class GroupConfigRules {
 

@@ -51,7 +51,7 @@ public final class GroupConfigs {
     public static final String STREAMS_ASSIGNOR_NAME_CONFIG = "streams.assignor.name";
     public static final String STREAMS_RACK_AWARE_TAGS_CONFIG = "streams.rack.aware.assignment.tags";
 
-    private static final String IDLE = "Known to Kafka; does nothing here.";
+    private static final String NO_EFFECT = "Known to Kafka; does nothing here.";
     private static final String BY_DURATION = "by_duration:";
     private static final String BY_KEY = "key";
 
@@ -117,7 +117,7 @@ public final class GroupConfigs {
                         "Whether a consumer may renew its lock on a record.");
     }
 
-    /** What becomes of records that consumers of a share group fail with. */
+    /** Defines the keys for retries, ordering and dead letters of share groups. */
     private static void defineRetries(ConfigSchema.Builder group) {
         group.defineInternal(
                         SHARE_RETRY_BACKOFF_MS_CONFIG,
@@ -167,19 +167,19 @@ public final class GroupConfigs {
                 () -> "a topic name");
     }
 
-    /** The topic for what a share group gives up; empty if it has none. */
+    /** Returns a share group's dead-letter topic, or an empty string. */
     public static String deadLetterTopic(Map<String, String> configs) {
         return configs.getOrDefault(DEAD_LETTER_TOPIC_CONFIG, "").trim();
     }
 
-    /** Whether dead letters keep key, value and headers. */
+    /** Returns true if dead letters keep key, value and headers. */
     public static boolean copiesDeadLetters(Map<String, String> configs) {
         return "true"
                 .equalsIgnoreCase(
                         configs.getOrDefault(DEAD_LETTER_COPY_CONFIG, "").trim());
     }
 
-    /** Whether records of one key are delivered one after the other. */
+    /** Returns true if records of one key are delivered one after the other. */
     public static boolean sharesByKey(Map<String, String> configs) {
         return BY_KEY.equals(configs.get(SHARE_ORDER_CONFIG));
     }
@@ -213,21 +213,21 @@ public final class GroupConfigs {
                         LIST,
                         List.of(),
                         ValidList.anyNonDuplicateValues(true, false),
-                        IDLE,
+                        NO_EFFECT,
                         same("group.streams.rack.aware.assignment.tags"));
     }
 
     /** Kafka does not list these keys either, unless they are set. */
     private static void defineInternalOfKafka(ConfigSchema.Builder group) {
         for (String kind : List.of("consumer", "share", "streams")) {
-            group.defineInternal(kind + ".assignor.offload.enable", BOOLEAN, true, null, IDLE);
+            group.defineInternal(kind + ".assignor.offload.enable", BOOLEAN, true, null, NO_EFFECT);
         }
-        group.defineInternal("streams.task.offset.interval.ms", INT, 60_000, atLeast(1), IDLE)
-                .defineInternal("streams.num.warmup.replicas", INT, 2, atLeast(0), IDLE)
-                .defineInternal("streams.acceptable.recovery.lag", LONG, 10_000L, atLeast(0), IDLE);
+        group.defineInternal("streams.task.offset.interval.ms", INT, 60_000, atLeast(1), NO_EFFECT)
+                .defineInternal("streams.num.warmup.replicas", INT, 2, atLeast(0), NO_EFFECT)
+                .defineInternal("streams.acceptable.recovery.lag", LONG, 10_000L, atLeast(0), NO_EFFECT);
     }
 
-    /** The three times that each kind of group has. */
+    /** Defines the session timeout, heartbeat interval and assignment interval of one kind of group. */
     private static void defineTimes(ConfigSchema.Builder group, String kind, String whose, int assignmentIntervalMs) {
         group.define(
                         kind + ".session.timeout.ms",
@@ -265,10 +265,10 @@ public final class GroupConfigs {
     }
 
     /**
-     * How far back a share group begins in a partition that it has never read.
+     * Returns the duration of a {@code by_duration} offset reset.
      *
-     * @param configs what was set on the group
-     * @return empty if it begins at one end of the log
+     * @param configs the group's overrides
+     * @return empty for {@code earliest} and {@code latest}
      */
     public static Optional<Duration> shareReset(Map<String, String> configs) {
         String value = configs.getOrDefault(SHARE_AUTO_OFFSET_RESET_CONFIG, "");
@@ -277,7 +277,7 @@ public final class GroupConfigs {
                 : Optional.empty();
     }
 
-    /** Whether a share group begins with the first record that there is, and not with the next one. */
+    /** Returns true if a share group starts at the earliest offset of a new partition. */
     public static boolean sharesFromEarliest(Map<String, String> configs) {
         return configs.getOrDefault(SHARE_AUTO_OFFSET_RESET_CONFIG, "").equalsIgnoreCase("earliest");
     }

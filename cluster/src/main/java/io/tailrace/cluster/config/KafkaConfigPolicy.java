@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class KafkaConfigPolicy implements ConfigPolicy {
 
-    private static final Pattern PROTECTION = Pattern.compile(
+    private static final Pattern SECURITY_KEY = Pattern.compile(
             "(listener\\.name\\.|(.+\\.)?(ssl|sasl)\\.|authorizer\\.|principal\\.|password\\.|delegation\\.|super\\.users).*");
 
     private final ConfigLayers node;
@@ -121,7 +121,7 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
                 }
             } else if (node.broker().key(name).isPresent() || KafkaKeys.isKnown(name)) {
                 fixed.add(name);
-            } else if (PROTECTION.matcher(name).matches()) {
+            } else if (SECURITY_KEY.matcher(name).matches()) {
                 return Outcome.refused(Errors.INVALID_CONFIG, "Unknown broker config name: " + name);
             }
         }
@@ -148,10 +148,10 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
                             + (everyNode ? "all nodes" : "one node") + " it must be one of " + states);
         }
         Outcome values = checkValues(node.broker(), overrides, Errors.INVALID_REQUEST);
-        return values.isOk() ? checkKafkasValues(overrides) : values;
+        return values.isOk() ? checkKafkaKeys(overrides) : values;
     }
 
-    private static Outcome checkKafkasValues(TreeMap<String, String> overrides) {
+    private static Outcome checkKafkaKeys(TreeMap<String, String> overrides) {
         for (Map.Entry<String, String> set : overrides.entrySet()) {
             Optional<ConfigKey> key = KafkaKeys.key(set.getKey());
             if (key.isPresent()) {
@@ -202,8 +202,7 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
     }
 
     private static boolean allowsInterval(int intervalMs) {
-        return intervalMs >= ClientMetricsConfigs.LOWEST_INTERVAL_MS
-                && intervalMs <= ClientMetricsConfigs.HIGHEST_INTERVAL_MS;
+        return intervalMs >= ClientMetricsConfigs.MIN_INTERVAL_MS && intervalMs <= ClientMetricsConfigs.MAX_INTERVAL_MS;
     }
 
     private static boolean allowsMatch(String pattern) {
@@ -221,7 +220,7 @@ public final class KafkaConfigPolicy implements ConfigPolicy {
         }
     }
 
-    /** Every value on its own; keys that the schema does not have were judged before. */
+    /** Validates each value separately. Skips unknown keys, which the caller has already checked. */
     private static Outcome checkValues(ConfigSchema schema, TreeMap<String, String> overrides, Errors error) {
         for (Map.Entry<String, String> set : overrides.entrySet()) {
             if (schema.key(set.getKey()).isPresent()) {

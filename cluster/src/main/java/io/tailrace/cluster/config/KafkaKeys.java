@@ -27,10 +27,10 @@ import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All broker keys of Apache Kafka 4.4, whether or not they do something here: their types and bounds, and which can be set at run time. So tools and
- * files that set them find what they know. There are no defaults.
+ * All broker keys of Apache Kafka 4.4, including those without effect here, with their types and bounds and whether
+ * they are dynamic. So tools and files that set them keep working. The keys have no defaults.
  *
- * <p>A key may be set for one listener, as {@code listener.name.NAME.KEY}; then it is judged as the key itself.
+ * <p>A key with a listener prefix, {@code listener.name.NAME.KEY}, is validated like the plain key.
  */
 public final class KafkaKeys {
 
@@ -45,7 +45,7 @@ public final class KafkaKeys {
     }
 
     private static final String TABLE = "kafka-broker-keys.txt";
-    private static final String IDLE = "Known to Kafka; does nothing here.";
+    private static final String NO_EFFECT = "Known to Kafka; does nothing here.";
     private static final Map<String, String> DOCS = Map.of(
             "leader.replication.throttled.rate",
             "Bytes per second that are sent to the replicas in the topics' lists that are not in sync.",
@@ -56,59 +56,59 @@ public final class KafkaKeys {
             "max.connection.creation.rate",
             "Connections a second that may come to the node, or to one of its listeners.");
 
-    /** A listener's own key; that of one SASL mechanism has the mechanism's name before it. */
-    private static final Pattern OF_LISTENER = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
+    /** Matches a key with a listener prefix. The rest may begin with the name of a SASL mechanism. */
+    private static final Pattern LISTENER_KEY = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
 
-    private static final Pattern OF_MECHANISM =
+    private static final Pattern MECHANISM_KEY =
             Pattern.compile("[a-z0-9-]+\\.(sasl\\.jaas\\.config|sasl\\.login\\.class|connections\\.max\\.reauth\\.ms"
                     + "|sasl\\.(server|login)\\.callback\\.handler\\.class)");
 
-    /** Of the keys of one listener, those that can be set for all nodes as well. */
+    /** The listener keys that can also be set cluster-wide. */
     private static final Set<String> LISTENER_LIMITS =
             Set.of("max.connections", "max.connection.creation.rate", "num.network.threads");
 
-    /** Where a listener's certificates are: at run time for one listener at a time. */
+    /** Matches the keystore and truststore keys, which can be changed at run time only for a single listener. */
     private static final Pattern STORES = Pattern.compile("ssl\\.(key\\.password|(keystore|truststore)\\..+)");
 
     private static final Map<String, Scope> SCOPES = new HashMap<>();
 
-    /** By the keys' own names. */
+    /** The key definitions, without listener prefixes. */
     static final ConfigSchema SCHEMA = ConfigSchema.of(read());
 
     private KafkaKeys() {}
 
-    /** Whether Kafka has such a key, for the node or for one listener. */
+    /** Returns true if Kafka has such a key, for the node or for one listener. */
     public static boolean isKnown(String name) {
         return SCOPES.containsKey(plain(name));
     }
 
-    /** Whether Kafka lets it be set at run time. */
+    /** Returns true if Kafka lets it be set at run time. */
     public static boolean isDynamic(String name) {
         return isOfListener(name)
                 ? isKnown(name) && (isOfMechanism(name) || scope(name) != Scope.START)
                 : SCOPES.getOrDefault(name, Scope.START) != Scope.START;
     }
 
-    /** Whether it can be set at run time for one node only. */
+    /** Returns true if it can be set at run time for one node only. */
     static boolean isForOneNode(String name) {
         return isOfListener(name) ? !LISTENER_LIMITS.contains(plain(name)) : scope(name) == Scope.NODE;
     }
 
-    /** Whether it can be set at run time for one listener only. */
+    /** Returns true if it can be set at run time for one listener only. */
     static boolean isForOneListener(String name) {
         return STORES.matcher(name).matches();
     }
 
     public static boolean isOfListener(String name) {
-        return OF_LISTENER.matcher(name).matches();
+        return LISTENER_KEY.matcher(name).matches();
     }
 
     private static boolean isOfMechanism(String name) {
-        Matcher own = OF_LISTENER.matcher(name);
-        return own.matches() && OF_MECHANISM.matcher(own.group(1)).matches();
+        Matcher own = LISTENER_KEY.matcher(name);
+        return own.matches() && MECHANISM_KEY.matcher(own.group(1)).matches();
     }
 
-    /** Type, bounds and documentation. */
+    /** Returns the definition of a key, which may have a listener prefix. */
     static Optional<ConfigKey> key(String name) {
         return SCHEMA.key(plain(name));
     }
@@ -117,11 +117,11 @@ public final class KafkaKeys {
         return SCOPES.getOrDefault(plain(name), Scope.START);
     }
 
-    /** Without the listener and the mechanism. */
+    /** Strips the listener and mechanism prefixes. */
     private static String plain(String name) {
-        Matcher own = OF_LISTENER.matcher(name);
+        Matcher own = LISTENER_KEY.matcher(name);
         String key = own.matches() ? own.group(1) : name;
-        Matcher mechanism = OF_MECHANISM.matcher(key);
+        Matcher mechanism = MECHANISM_KEY.matcher(key);
         return own.matches() && mechanism.matches() ? mechanism.group(1) : key;
     }
 
@@ -149,7 +149,7 @@ public final class KafkaKeys {
                 ConfigDef.NO_DEFAULT_VALUE,
                 allowed(type, List.of(columns).subList(3, columns.length)),
                 Importance.LOW,
-                DOCS.getOrDefault(name, IDLE));
+                DOCS.getOrDefault(name, NO_EFFECT));
     }
 
     private static @Nullable Validator allowed(Type type, List<String> numbers) {
@@ -159,8 +159,8 @@ public final class KafkaKeys {
         if (type == Type.STRING) {
             return ValidString.in(numbers.toArray(String[]::new));
         }
-        Number least = number(type, numbers.getFirst());
-        return numbers.size() == 1 ? atLeast(least) : between(least, number(type, numbers.getLast()));
+        Number min = number(type, numbers.getFirst());
+        return numbers.size() == 1 ? atLeast(min) : between(min, number(type, numbers.getLast()));
     }
 
     private static Number number(Type type, String text) {

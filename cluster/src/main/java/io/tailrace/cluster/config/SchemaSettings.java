@@ -16,11 +16,11 @@ public enum SchemaSettings {
 
     /** How the subject of a record is named. */
     public enum Strategy {
-        /** TOPIC-key or TOPIC-value. */
+        /** The subject is TOPIC-key or TOPIC-value. */
         TOPIC_NAME("TopicNameStrategy"),
-        /** The full name of the record type. */
+        /** The subject is the full name of the record type. */
         RECORD_NAME("RecordNameStrategy"),
-        /** TOPIC-RECORD. */
+        /** The subject is TOPIC-RECORD. */
         TOPIC_RECORD_NAME("TopicRecordNameStrategy");
 
         private static final String PACKAGE = "io.confluent.kafka.serializers.subject.";
@@ -58,7 +58,7 @@ public enum SchemaSettings {
         return part;
     }
 
-    /** The name of the setting that turns validation on. */
+    /** Returns the name of the setting that turns validation on. */
     public String validation() {
         return validation;
     }

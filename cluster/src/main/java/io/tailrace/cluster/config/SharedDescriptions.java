@@ -8,14 +8,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes topics and groups of one node of which most are configured alike: what two of them have in common is one object. Ten thousand topics
- * so take little more memory than one.
+ * Describes many topics and groups, and shares the objects for equal settings. So ten thousand similar topics take
+ * little more memory than one.
  *
- * <p>For one answer, which all comes from the same layers. One thread.
+ * <p>Use an instance for one response, on one thread.
  */
 public final class SharedDescriptions {
 
-    /** @param override what is set on the topic or group; null if nothing is */
+    /**
+     * @param override the value set on the topic or group, or null
+     */
     private record Setting(ConfigSource kind, String key, @Nullable String override) {}
 
     private record Resource(ConfigSource kind, Map<String, String> overrides) {}
@@ -28,7 +30,7 @@ public final class SharedDescriptions {
         this.layers = layers;
     }
 
-    /** A topic, given what is set on it; internal keys only where they are set. */
+    /** Describes a topic with these overrides. Includes internal keys only if they are set. */
     public List<DescribedConfig> topic(Map<String, String> overrides) {
         Map<String, String> ofUsers = overrides;
         if (!WantedReplicas.ofController(overrides).isEmpty()) {
@@ -38,14 +40,14 @@ public final class SharedDescriptions {
         return describe(TopicConfigs.SCHEMA, ConfigSource.TOPIC, ofUsers);
     }
 
-    /** A group, given what is set on it; it need not exist. */
+    /** Describes a group with these overrides. The group need not exist. */
     public List<DescribedConfig> group(Map<String, String> overrides) {
         return describe(GroupConfigs.SCHEMA, ConfigSource.GROUP, overrides);
     }
 
     private List<DescribedConfig> describe(ConfigSchema schema, ConfigSource kind, Map<String, String> overrides) {
         return resources.computeIfAbsent(
-                new Resource(kind, overrides), alike -> schema.keysToTell(overrides.keySet()).stream()
+                new Resource(kind, overrides), alike -> schema.visibleKeys(overrides.keySet()).stream()
                         .map(key -> settings.computeIfAbsent(
                                 new Setting(kind, key.name, overrides.get(key.name)),
                                 setting -> ConfigDescriptions.inherited(schema, key, layers, overrides, kind)))

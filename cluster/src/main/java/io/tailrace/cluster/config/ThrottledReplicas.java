@@ -10,7 +10,7 @@ import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** The shape of the two lists of throttled replicas: a lone {@code *}, or {@code partition:node} pairs. */
+/** Parses and validates a list of throttled replicas: a lone {@code *}, or {@code partition:node} pairs. */
 public final class ThrottledReplicas {
 
     private static final Pattern PAIR = Pattern.compile("\\d+:\\d+");
@@ -28,7 +28,7 @@ public final class ThrottledReplicas {
         this.partitions = partitions;
     }
 
-    /** The partitions of which the replica on {@code nodeId} is in a topic's list; none if the topic has none. */
+    /** Returns the partitions that the list throttles on {@code nodeId}. A null or blank list throttles none. */
     public static ThrottledReplicas of(@Nullable String list, int nodeId) {
         if (list == null || list.isBlank()) {
             return NONE;

@@ -32,19 +32,20 @@ import org.apache.kafka.common.config.ConfigException;
  * <p>{@link TopicSettings} defines the keys that the log uses. This class adds a few keys for other parts, and names the broker
  * key that supplies each default. {@link BrokerKeys} derives those broker keys from here, so the two always agree.
  *
- * <p><b>Where Tailrace differs from Kafka.</b> {@code flush.messages} defaults to 1, not to "never": a batch counts when it is on disk. A
- * topic or a broker opts out by setting a larger number. Tiered storage is not there: its keys are known, so that tools that copy
- * configurations work, but {@code remote.storage.enable=true} is refused ({@link KafkaConfigPolicy}).
+ * <p><b>Where Tailrace differs from Kafka.</b> {@code flush.messages} defaults to 1, not to "never": a batch counts
+ * when it is on disk. A topic or a broker opts out by setting a larger number. Tiered storage is not there: its keys
+ * are known, so that tools that copy configurations work, but {@code remote.storage.enable=true} is refused
+ * ({@link KafkaConfigPolicy}).
  */
 public final class TopicConfigs {
 
     public static final String LEADER_THROTTLED_REPLICAS_CONFIG = "leader.replication.throttled.replicas";
     public static final String FOLLOWER_THROTTLED_REPLICAS_CONFIG = "follower.replication.throttled.replicas";
 
-    /** Taken instead of a limit derived from {@code retention.ms} or {@code retention.bytes}. */
+    /** The value of a local retention key that means "the same as {@code retention.ms} or {@code retention.bytes}". */
     private static final long AS_RETENTION = -2;
 
-    /** By topic key; the most decisive broker key first, and the one that carries the default last. */
+    /** The broker synonyms of each topic key, in order of precedence. The last one has the default. */
     private static final Map<String, List<BrokerSynonym>> SYNONYMS = Map.ofEntries(
             from(SEGMENT_BYTES_CONFIG, same("log.segment.bytes")),
             from(SEGMENT_MS_CONFIG, same("log.roll.ms"), hours("log.roll.hours")),
@@ -85,15 +86,15 @@ public final class TopicConfigs {
 
     private TopicConfigs() {}
 
-    /** A copy of the definitions. */
+    /** Returns a copy of the definitions. */
     public static ConfigDef definition() {
         return SCHEMA.definition();
     }
 
     /**
-     * What a topic's log must do: its own configuration over its node's.
+     * Returns the effective log configuration of a topic: its overrides on top of the node's settings.
      *
-     * @param layers of the node that has the log
+     * @param layers those of the node that hosts the log
      */
     public static LogConfig logConfig(ConfigLayers layers, Map<String, String> overrides) {
         Map<String, String> settings = new HashMap<>();
@@ -107,10 +108,10 @@ public final class TopicConfigs {
     }
 
     /**
-     * What the log of one topic must do on one node as an image has it; to be asked again with each new image.
+     * Returns the effective log configuration of a topic on one node. Call it again for each new image.
      *
-     * @param broker the keys the node knows
-     * @param statics from the node's properties, only what the operator wrote
+     * @param broker the keys that the node knows
+     * @param statics the keys that the operator set in the node's properties
      */
     public static LogConfig logConfig(
             ClusterImage image, String topic, int nodeId, ConfigSchema broker, Map<String, String> statics) {

@@ -6,12 +6,12 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * One node as the metadata log has it.
+ * The metadata of one node.
  *
- * @param epoch broker epoch: the index of the metadata record that registered this start of the node
- * @param incarnationId drawn by the process that registered, so that its own retry is no second start
+ * @param epoch the broker epoch: the index of the metadata record that registered this start of the node
+ * @param incarnationId chosen by the registering process, so that a retry is not mistaken for a restart
  * @param fenced true while the node may not lead and is hidden from clients
- * @param leaving true from when the node asked to be shut down: clients reach it still, but it gets nothing new to lead
+ * @param leaving true during a controlled shutdown: clients still reach the node, but it gets no new leaderships
  */
 public record BrokerImage(
         int id,
@@ -26,7 +26,7 @@ public record BrokerImage(
         endpoints = List.copyOf(endpoints);
     }
 
-    /** Whether the node may lead partitions and join an ISR. */
+    /** Returns true if the node may lead partitions and join an ISR. */
     public boolean active() {
         return !fenced && !leaving;
     }

@@ -12,13 +12,14 @@ import org.apache.kafka.common.Uuid;
 /**
  * All metadata of the cluster at one position of the metadata log. Immutable: a change makes a new image.
  *
- * <p>Made by the image builder, whose maps share what did not change with the image before; start from {@link #empty}.
+ * <p>{@link ImageBuilder} builds it, and shares unchanged parts with the previous image; start from {@link #empty}.
  *
- * @param version how many metadata records were applied since the cluster was formed, so the index of the last one, from 1; never goes back
- *     on one node
+ * @param version how many metadata records were applied since the cluster was formed, so the index of the last one,
+ *     from 1; never goes back on one node
  * @param controllerId node id of the controller, or -1 if unknown
  * @param topics by name
- * @param topicNames name by topic id. The same object as in an earlier image if no topic came, went or got partitions in between
+ * @param topicNames name by topic id. The same object as in an earlier image if no topic was created, deleted or
+ *     expanded in between
  * @param brokers by node id
  * @param brokerConfigs dynamic broker configs by node id as text; the empty string holds the cluster-wide defaults
  * @param groupConfigs dynamic group configs by group name
@@ -41,7 +42,7 @@ public record ClusterImage(
         long nextProducerId,
         AccessImage access) {
 
-    /** No controller, no node, no topic. */
+    /** Returns an image without controller, nodes or topics. */
     public static ClusterImage empty(String clusterId) {
         return new ClusterImage(
                 clusterId,
@@ -67,8 +68,8 @@ public record ClusterImage(
     }
 
     /**
-     * The topics that this image and an earlier one do not have alike, in no order. Takes time in proportion to what changed in between, since images
-     * share the rest; so it is what to look at when a new image has come.
+     * Returns the topics that differ from an earlier image, in no particular order. The time is proportional to the
+     * changes, because images share the rest. Use it to react to a new image.
      */
     public List<TopicDifference> topicsSince(ClusterImage before) {
         if (before.topics == topics) {
@@ -82,7 +83,7 @@ public record ClusterImage(
         return changed;
     }
 
-    /** The topics that an earlier image had and this one has not, as {@link #topicsSince} finds them: names by id. */
+    /** Returns the names, by id, of the topics that were deleted since an earlier image. */
     public Map<Uuid, String> topicsDeletedSince(ClusterImage before) {
         Map<Uuid, String> deleted = new HashMap<>(0);
         for (TopicDifference topic : topicsSince(before)) {
@@ -93,7 +94,7 @@ public record ClusterImage(
         return deleted;
     }
 
-    /** This image, with another node known to be the controller; the version stays. */
+    /** Returns a copy with another controller id and the same version. */
     public ClusterImage withController(int nodeId) {
         return new ClusterImage(
                 clusterId,
@@ -110,7 +111,7 @@ public record ClusterImage(
                 access);
     }
 
-    /** What is set on a target; empty if nothing, or if there is no such topic. */
+    /** Returns the dynamic configs of a target; empty if it has none or does not exist. */
     public Map<String, String> configs(ConfigTarget target) {
         return switch (target.kind()) {
             case TOPIC -> topic(target.name()).map(TopicImage::configs).orElse(Map.of());
@@ -120,7 +121,7 @@ public record ClusterImage(
         };
     }
 
-    /** 0 for a feature that is off, or that no node knows. */
+    /** Returns a feature's level, or 0 if it is disabled or unknown. */
     public short featureLevel(String feature) {
         return features.getOrDefault(feature, (short) 0);
     }

@@ -11,20 +11,23 @@ import java.util.Optional;
 public interface ConfigPolicy {
 
     /**
-     * Whether the target may have these overrides.
+     * Validates the overrides of a target.
      *
      * @param overrides all that would be set on the target after the change
      * @return {@link Outcome#ok()}, or INVALID_CONFIG (POLICY_VIOLATION, ...) with a text that names key and value
      */
     Outcome check(ConfigTarget target, Map<String, String> overrides);
 
-    /** Whether the key's value is a list, so that APPEND and SUBTRACT make sense. */
+    /** Returns true if the key's value is a list, so that APPEND and SUBTRACT make sense. */
     boolean isList(ConfigTarget.Kind kind, String key);
 
-    /** What holds when nothing is set on the target itself, comma separated for a list; empty if the key has no default or is unknown. */
+    /**
+     * Returns the value that applies if the target has no override; lists are comma-separated. Empty if the key is
+     * unknown or has no default.
+     */
     Optional<String> defaultValue(ConfigTarget.Kind kind, String key);
 
-    /** Takes every key and value, knows no list: for tests of other things. */
+    /** Returns a policy for tests that accepts every key and value, and has no list keys. */
     static ConfigPolicy permissive() {
         return new ConfigPolicy() {
             @Override

@@ -8,7 +8,7 @@ package io.tailrace.cluster.metadata;
  */
 public record ConfigTarget(Kind kind, String name) {
 
-    /** What has dynamic configuration. Written to the metadata log by {@link #code}: never renumber. */
+    /** The kinds of resources with dynamic configs. The metadata log stores {@link #code}, so never renumber them. */
     public enum Kind {
         TOPIC(1),
         BROKER(2),

@@ -12,9 +12,10 @@ import org.apache.kafka.common.Uuid;
 public sealed interface ControllerReply {
 
     /**
-     * Nothing of the request was done, or (REQUEST_TIMED_OUT) its outcome is still unknown.
+     * The request had no effect or, with REQUEST_TIMED_OUT, its outcome is unknown.
      *
-     * @param outcome NOT_CONTROLLER, REQUEST_TIMED_OUT, THROTTLING_QUOTA_EXCEEDED, STALE_BROKER_EPOCH, UNKNOWN_SERVER_ERROR, ...
+     * @param outcome NOT_CONTROLLER, REQUEST_TIMED_OUT, THROTTLING_QUOTA_EXCEEDED, STALE_BROKER_EPOCH,
+     *     UNKNOWN_SERVER_ERROR, ...
      */
     record Refused(Outcome outcome) implements ControllerReply {}
 
@@ -47,15 +48,17 @@ public sealed interface ControllerReply {
 
     record ConfigOutcome(ConfigTarget target, Outcome outcome) {}
 
-    /** @param outcome not ok: nothing was changed, and {@code features} says why, as far as a feature is to blame */
+    /**
+     * @param outcome if it is an error, nothing was changed, and {@code features} names any feature that caused it
+     */
     record FeaturesUpdated(Outcome outcome, List<FeatureOutcome> features) implements ControllerReply {}
 
     record FeatureOutcome(String feature, Outcome outcome) {}
 
-    /** The ids {@code [first, first + count)}; meaningless if not ok. */
+    /** The allocated ids {@code [first, first + count)}; meaningless after an error. */
     record ProducerIdsAllocated(Outcome outcome, long first, int count) implements ControllerReply {}
 
-    /** For a request that named no partition: only those where an election was needed, as Kafka does. */
+    /** If the request named no partitions, the reply lists only those that needed an election, as in Kafka. */
     record LeadersElected(Outcome outcome, List<PartitionOutcome> partitions) implements ControllerReply {}
 
     record PartitionOutcome(TopicPartition partition, Outcome outcome) {}
@@ -67,19 +70,22 @@ public sealed interface ControllerReply {
     record OngoingReassignment(
             TopicPartition partition, List<Integer> replicas, List<Integer> adding, List<Integer> removing) {}
 
-    /** @param brokerEpoch what this start of the node must carry in every command; -1 if refused */
+    /**
+     * @param brokerEpoch the epoch that this process must send in all later requests; -1 after an error
+     */
     record BrokerRegistered(Outcome outcome, long brokerEpoch) implements ControllerReply {}
 
-    /** Done, or why not. */
+    /** A reply that has only an outcome. */
     record Done(Outcome outcome) implements ControllerReply {}
 
     /**
-     * The reply to a node's heartbeat; only {@code outcome} counts if that is not ok. STALE_BROKER_EPOCH: another registration
-     * has replaced the node's. BROKER_ID_NOT_REGISTERED: the node was unregistered, and must stop.
+     * The reply to a node's heartbeat; after an error only {@code outcome} is valid. STALE_BROKER_EPOCH: another
+     * registration has replaced the node's. BROKER_ID_NOT_REGISTERED: the node was unregistered, and must stop.
      *
      * @param caughtUp whether the node has applied its own registration
      * @param fenced whether the node is fenced now
-     * @param shouldShutDown whether the node may stop: nothing that another node could lead is led by it, and all others know
+     * @param shouldShutDown whether the node may stop: it has handed over every leadership that it can, and all other
+     *     nodes have seen that
      * @param wantsLoad whether the next {@link NodeLoad} must be a full report
      * @param moves empty while no replica has to move, and from a release that does not report it
      * @param slowCopies partitions that this node copies more slowly than producers write
@@ -94,29 +100,35 @@ public sealed interface ControllerReply {
             List<TopicPartition> slowCopies)
             implements ControllerReply {
 
-        /** Without anything about load and moves. */
+        /** Creates a reply without load or move information. */
         public HeartbeatTaken(Outcome outcome, boolean caughtUp, boolean fenced, boolean shouldShutDown) {
             this(outcome, caughtUp, fenced, shouldShutDown, false, Optional.empty(), List.of());
         }
     }
 
-    /** @param outcome not ok (STALE_BROKER_EPOCH): no partition was looked at */
+    /**
+     * @param outcome after an error (STALE_BROKER_EPOCH), no partition was processed
+     */
     record PartitionsAltered(Outcome outcome, List<AlteredPartition> partitions) implements ControllerReply {}
 
     /**
-     * How the change of one ISR went.
+     * The result of one ISR change.
      *
-     * @param outcome FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION (another change came first), INELIGIBLE_REPLICA (a member of the
-     *     ISR is fenced, leaving, or has restarted), NEW_LEADER_ELECTED (done, and the asking node leads no more),
-     *     UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, NOT_CONTROLLER (the asking node knows more than this one),
-     *     INVALID_REQUEST
+     * @param outcome FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION (another change came first), INELIGIBLE_REPLICA (a
+     *     member of the ISR is fenced, leaving, or has restarted), NEW_LEADER_ELECTED (done, and the asking node leads
+     *     no more), UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, NOT_CONTROLLER (the leader has newer metadata than
+     *     this node), INVALID_REQUEST
      * @param now the partition after the request, refused or not; empty if it is not known
      */
     record AlteredPartition(Uuid topicId, int partition, Outcome outcome, Optional<PartitionImage> now) {}
 
-    /** @param deleted by each filter; a rule that two of them mean counts for the first */
+    /**
+     * @param deleted the deleted ACLs for each filter; an ACL that matches two filters is listed under both
+     */
     record AclsDeleted(Outcome outcome, List<List<Acl>> deleted) implements ControllerReply {}
 
-    /** @param outcomes RESOURCE_NOT_FOUND where there was nothing to take away */
+    /**
+     * @param outcomes RESOURCE_NOT_FOUND for the deletion of a credential that does not exist
+     */
     record CredentialsAltered(List<Outcome> outcomes) implements ControllerReply {}
 }

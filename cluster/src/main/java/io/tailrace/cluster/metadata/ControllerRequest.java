@@ -13,10 +13,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A request to the controller. The API layer has authorised it before.
+ * A request to the controller. The API layer has authorized it before.
  *
- * <p>Each kind is answered by the {@link ControllerReply} that its Javadoc names, or by {@link ControllerReply.Refused} if nothing of it was
- * looked at. Items of one request succeed or fail one by one.
+ * <p>Each kind is answered by the {@link ControllerReply} that its Javadoc names, or by {@link ControllerReply.Refused}
+ * if it was not processed at all. Items of one request succeed or fail one by one.
  */
 public sealed interface ControllerRequest {
 
@@ -28,12 +28,12 @@ public sealed interface ControllerRequest {
     }
 
     /**
-     * A topic to be.
+     * The specification of a topic to create.
      *
-     * @param partitions how many, or -1 for {@code num.partitions}, or if {@code assignment} says it
-     * @param replicationFactor or -1 for {@code default.replication.factor}, or if {@code assignment} says it
+     * @param partitions the count, or -1 to use {@code num.partitions} or {@code assignment}
+     * @param replicationFactor -1 to use {@code default.replication.factor} or {@code assignment}
      * @param assignment replicas by partition number; empty to let the controller place them
-     * @param configs overrides; a key without a value is refused
+     * @param configs overrides; a key without a value is rejected
      */
     record NewTopic(
             String name,
@@ -74,7 +74,7 @@ public sealed interface ControllerRequest {
     /**
      * More partitions for a topic.
      *
-     * @param totalCount how many there shall be afterwards
+     * @param totalCount the partition count after the change
      * @param assignments replicas of each new partition; empty to let the controller place them
      */
     record MorePartitions(String topic, int totalCount, Optional<List<List<Integer>>> assignments) {}
@@ -96,7 +96,7 @@ public sealed interface ControllerRequest {
     /** @param value empty only for {@link ConfigOperation#DELETE}, or where the client sent null, which is refused */
     record ConfigChange(ConfigOperation operation, String key, Optional<String> value) {}
 
-    /** As IncrementalAlterConfigs (KIP-339) has them. */
+    /** The operations of IncrementalAlterConfigs (KIP-339). */
     enum ConfigOperation {
         SET,
         DELETE,
@@ -121,7 +121,7 @@ public sealed interface ControllerRequest {
         UNSAFE
     }
 
-    /** A block of producer ids for one node alone. Answered by {@link ControllerReply.ProducerIdsAllocated}. */
+    /** Allocates a block of producer ids to one node. Answered by {@link ControllerReply.ProducerIdsAllocated}. */
     record AllocateProducerIds(int nodeId, long brokerEpoch) implements ControllerRequest {}
 
     /**
@@ -140,7 +140,9 @@ public sealed interface ControllerRequest {
         }
     }
 
-    /** @param replicas the replicas there shall be; empty cancels the reassignment under way */
+    /**
+     * @param replicas the target replicas; empty cancels the ongoing reassignment
+     */
     record Reassignment(TopicPartition partition, Optional<List<Integer>> replicas) {}
 
     /**
@@ -151,12 +153,14 @@ public sealed interface ControllerRequest {
     record ListReassignments(Optional<List<TopicPartition>> partitions) implements ControllerRequest {}
 
     /**
-     * A node starts. Answered by {@link ControllerReply.BrokerRegistered}.
+     * Registers a node that starts. Answered by {@link ControllerReply.BrokerRegistered}.
      *
-     * @param incarnationId drawn anew by each start of the process
-     * @param previousBrokerEpoch the broker epoch that the node had when it was last shut down cleanly; -1 if it was not, or is new. Unless it is
-     *     what the node was last registered with, records may be missing from its disks, and its replicas lose what they were trusted with
-     * @param features the highest level of each feature that the node knows; empty from a release that does not say
+     * @param incarnationId new for each start of the process
+     * @param previousBrokerEpoch the broker epoch at the node's last clean shutdown; -1 after a crash or for a new
+     *     node. If it differs from the registered epoch, the disks may lack records, and the node's replicas leave the
+     *     ISR and ELR
+     * @param features the highest level of each feature that the node supports; empty from a release that does not
+     *     report them
      */
     record RegisterBroker(
             int nodeId,
@@ -180,21 +184,23 @@ public sealed interface ControllerRequest {
     }
 
     /**
-     * A node is gone for good. Answered by {@link ControllerReply.Done}; INVALID_REQUEST for the controller's own node, which has to hand over
-     * first.
+     * Removes a node permanently. Answered by {@link ControllerReply.Done}; INVALID_REQUEST for the controller's own
+     * node, which must hand over first.
      */
     record UnregisterBroker(int nodeId) implements ControllerRequest {}
 
-    /** A node may not lead, or may again. Answered by {@link ControllerReply.Done}. */
+    /** Fences or unfences a node. Answered by {@link ControllerReply.Done}. */
     record FenceBroker(int nodeId, long brokerEpoch, boolean fenced) implements ControllerRequest {}
 
     /**
-     * A sign of life of a node, sent every {@code broker.heartbeat.interval.ms}. Answered by {@link ControllerReply.HeartbeatTaken}.
+     * A node's heartbeat, sent every {@code broker.heartbeat.interval.ms}. Answered by
+     * {@link ControllerReply.HeartbeatTaken}.
      *
      * @param imageVersion of the newest image that the node has applied
-     * @param wantFence whether the node asks to be, or stay, fenced; without it a fenced node that is caught up is unfenced
-     * @param wantShutdown whether the node asks to be relieved of what it leads, so that it can stop
-     * @param features as in {@link RegisterBroker}: a new controller hears of them too
+     * @param wantFence whether the node asks to be, or stay, fenced; without it a fenced node that is caught up is
+     *     unfenced
+     * @param wantShutdown whether the node asks to hand over its leaderships, so that it can stop
+     * @param features as in {@link RegisterBroker}: repeated so that a new controller learns them
      * @param load empty from a release that does not report it
      */
     record BrokerHeartbeat(
@@ -224,10 +230,10 @@ public sealed interface ControllerRequest {
     }
 
     /**
-     * The leader of partitions wants their ISR to be another (KIP-497, KIP-903). Answered by {@link ControllerReply.PartitionsAltered}, in the
-     * same order.
+     * A leader's request to change the ISR of its partitions (KIP-497, KIP-903). Answered by
+     * {@link ControllerReply.PartitionsAltered}, in the same order.
      *
-     * @param nodeId the leader that asks
+     * @param nodeId the leader
      */
     record AlterPartition(int nodeId, long brokerEpoch, List<IsrChange> changes) implements ControllerRequest {
         public AlterPartition {
@@ -239,9 +245,10 @@ public sealed interface ControllerRequest {
      * The ISR wanted for one partition.
      *
      * @param leaderEpoch the epoch that the asking node leads in
-     * @param partitionEpoch of the image that {@code isr} was made from: compared and set
+     * @param partitionEpoch the epoch that {@code isr} is based on, for compare-and-set
      * @param isr with the leader in it, without duplicates
-     * @param late members of {@code isr} that may be late ({@link LateSyncs}); the others have all committed records on disk
+     * @param late members of {@code isr} that may be late ({@link LateSyncs}); the others have all committed records on
+     *     disk
      */
     record IsrChange(
             Uuid topicId, int partition, int leaderEpoch, int partitionEpoch, List<IsrMember> isr, List<Integer> late) {
@@ -257,8 +264,8 @@ public sealed interface ControllerRequest {
     }
 
     /**
-     * Replicas of a node that cannot be relied on any more, though the node lives: their disk failed, or what it holds is corrupt. Answered by
-     * {@link ControllerReply.Done}. They leave ISR and ELR as after a crash; said again until the image shows it.
+     * Reports replicas of a live node whose disk failed or whose log is corrupt. They leave the ISR and ELR as after a
+     * crash. The node repeats the report until the image shows that. Answered by {@link ControllerReply.Done}.
      */
     record ReportFailedReplicas(int nodeId, long brokerEpoch, List<FailedReplica> replicas)
             implements ControllerRequest {
@@ -267,27 +274,35 @@ public sealed interface ControllerRequest {
         }
     }
 
-    /** @param readable whether the node can lead until another one can: it reads and writes, but a part of its log is corrupt */
+    /**
+     * @param readable true if only a part of the log is corrupt, so that the node can keep leading until there is a
+     *     successor
+     */
     record FailedReplica(Uuid topicId, int partition, boolean readable) {}
 
-    /** @param brokerEpoch of the node as the leader knows it from its fetches; -1 if it does not, then it is not compared */
+    /**
+     * @param brokerEpoch the epoch in the node's fetches; -1 if the leader does not know it, which skips the check
+     */
     record IsrMember(int nodeId, long brokerEpoch) {}
 
     /**
-     * Makes leader epochs and producer ids jump above those of another cluster. Answered by {@link ControllerReply.Done}; changes nothing that is high
-     * enough already.
+     * Raises leader epochs and producer ids above those of another cluster. Values that are already high enough stay.
+     * Answered by {@link ControllerReply.Done}.
      *
-     * @param producerId no node hands out this id or a lower one afterwards ({@link ProducerIdRanges}); -1 leaves the ids alone
+     * @param producerId afterwards no node hands out this id or a lower one ({@link ProducerIdRanges}); -1 leaves the
+     *     ids unchanged
      */
     record RaiseEpochs(List<EpochFloor> partitions, long producerId) implements ControllerRequest {}
 
-    /** @param epoch the partition's leader epoch is to be higher */
+    /**
+     * @param epoch the partition's leader epoch must become higher than this
+     */
     record EpochFloor(Uuid topicId, int partition, int epoch) {}
 
     /** Answered by {@link ControllerReply.Done}. */
     record ChangeMirror(MirrorChange change) implements ControllerRequest {}
 
-    /** Answered by {@link ControllerReply.Done}; those that are there already are none the worse for it. */
+    /** Creates ACLs; those that already exist are ignored. Answered by {@link ControllerReply.Done}. */
     record CreateAcls(List<Acl> acls) implements ControllerRequest {
         public CreateAcls {
             acls = List.copyOf(acls);
@@ -308,10 +323,12 @@ public sealed interface ControllerRequest {
         }
     }
 
-    /** @param credential as in {@link io.tailrace.cluster.access.AccessImage}; empty takes it away */
+    /**
+     * @param credential as in {@link io.tailrace.cluster.access.AccessImage}; empty deletes it
+     */
     record CredentialChange(String user, String mechanism, Optional<String> credential) {
 
-        /** Without the credential. */
+        /** Omits the credential, so that it never reaches a log. */
         @Override
         public String toString() {
             return "CredentialChange[" + user + ", " + mechanism + "]";
@@ -325,6 +342,8 @@ public sealed interface ControllerRequest {
         }
     }
 
-    /** @param value empty takes it away */
+    /**
+     * @param value empty deletes the quota
+     */
     record QuotaChange(QuotaEntity entity, String key, Optional<Double> value) {}
 }

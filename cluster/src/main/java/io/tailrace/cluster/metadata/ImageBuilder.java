@@ -30,14 +30,14 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Builds the next image by applying records to the last one. Applying decides nothing and is the same on every node, live and in
- * replay.
+ * Builds the next image by applying records to the last one. Applying decides nothing and is the same on every node,
+ * live and in replay.
  *
- * <p><b>Cost.</b> The maps are {@link PersistentMap}s, and the partitions of a topic a {@link PartitionList}, so that a batch costs what it
- * changes and not what there is.
+ * <p><b>Cost.</b> The maps are {@link PersistentMap}s, and the partitions of a topic a {@link PartitionList}, so that a
+ * batch takes time proportional to its changes, not to the size of the image.
  *
- * <p>A record that does not fit the image (a topic that is not there, a partition out of order) means that the log is not what this program
- * wrote, and is a {@link MetadataFormatException}. Used once, by one thread.
+ * <p>A record that does not fit the image (a topic that is not there, a partition out of order) means that the log is
+ * corrupt, and causes a {@link MetadataFormatException}. Used once, by one thread.
  */
 public final class ImageBuilder {
 
@@ -56,7 +56,7 @@ public final class ImageBuilder {
     private PersistentMap<String, Map<String, String>> credentials;
     private PersistentMap<QuotaEntity, Map<String, Double>> quotas;
 
-    /** A copy from the first change on. */
+    /** Copied on the first change. */
     private Set<Acl> acls;
 
     private ImageBuilder(ClusterImage base) {
@@ -80,7 +80,7 @@ public final class ImageBuilder {
         return new ImageBuilder(base);
     }
 
-    /** {@code base} with all of {@code records} applied. */
+    /** Returns {@code base} with all of {@code records} applied. */
     public static ClusterImage apply(ClusterImage base, List<? extends MetadataRecord> records) {
         ImageBuilder builder = new ImageBuilder(base);
         records.forEach(builder::apply);
@@ -130,7 +130,7 @@ public final class ImageBuilder {
         return this;
     }
 
-    /** The image; the builder must not be used any more. */
+    /** Returns the image. The builder must not be used afterwards. */
     public ClusterImage build() {
         drafts.forEach((id, partitions) -> {
             TopicImage topic = topic(id);
@@ -151,7 +151,7 @@ public final class ImageBuilder {
                 access());
     }
 
-    /** The same object if nothing of it changed. */
+    /** Returns the previous object if no ACL, credential or quota changed. */
     private AccessImage access() {
         AccessImage before = base.access();
         boolean sameAcls = before.acls() == acls;
@@ -173,7 +173,10 @@ public final class ImageBuilder {
         return acls;
     }
 
-    /** The image, as if so many records had been applied: for a snapshot, which has fewer records than made it. */
+    /**
+     * Returns the image with an explicit version. A snapshot needs this, because it has fewer records than the log that
+     * it replaces.
+     */
     public ClusterImage buildAt(long asOfVersion) {
         version = asOfVersion;
         return build();

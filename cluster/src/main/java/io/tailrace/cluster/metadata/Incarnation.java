@@ -16,8 +16,8 @@ public final class Incarnation {
     private Incarnation() {}
 
     /**
-     * @param directoryId of the directory that the process has locked
-     * @param drawn at random
+     * @param directoryId the id of the directory that the process has locked
+     * @param drawn a random number
      */
     public static Uuid of(String directoryId, long drawn) {
         long directory = UUID.nameUUIDFromBytes(directoryId.getBytes(StandardCharsets.UTF_8))
@@ -25,8 +25,11 @@ public final class Incarnation {
         return new Uuid(directory, drawn);
     }
 
-    /** Whether both are starts from one directory. Those of releases that draw all of the name are not. */
-    public static boolean areOfOneDirectory(Uuid one, Uuid other) {
+    /**
+     * Returns true if both processes used the same directory. Returns false for older releases, whose ids are fully
+     * random.
+     */
+    public static boolean haveSameDirectory(Uuid one, Uuid other) {
         return one.getMostSignificantBits() == other.getMostSignificantBits();
     }
 }

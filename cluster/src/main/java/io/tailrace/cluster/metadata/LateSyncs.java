@@ -25,12 +25,12 @@ public final class LateSyncs {
     }
 
     /**
-     * The in-sync followers that should be late, in ascending order. There are none during a reassignment.
+     * Returns the in-sync followers that should be late, in ascending order. There are none during a reassignment.
      *
-     * <p>The leader and the followers with the next higher node ids sync at once. A follower therefore treats most partitions of
-     * one leader alike, which matters because it fetches them together.
+     * <p>The leader and the followers with the next higher node ids sync at once. A follower therefore treats most
+     * partitions of one leader alike, which matters because it fetches them together.
      *
-     * @param minInSync so many replicas sync at once
+     * @param minInSync the number of replicas that sync immediately
      */
     public static List<Integer> wanted(TopicImage topic, PartitionImage partition, int minInSync) {
         if (!isOn(topic.configs())

@@ -10,7 +10,7 @@ public final class ListValue {
 
     private ListValue() {}
 
-    /** The list with these items too, each of them once. */
+    /** Appends the items that the list does not contain yet. */
     public static String with(String list, String items) {
         List<String> edited = parts(list);
         parts(items).stream().filter(item -> !edited.contains(item)).forEach(edited::add);

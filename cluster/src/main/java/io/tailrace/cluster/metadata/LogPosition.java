@@ -2,10 +2,10 @@
 package io.tailrace.cluster.metadata;
 
 /**
- * Where an entry stands in the metadata log.
+ * The position of an entry in the metadata log.
  *
- * @param term of the leader that wrote it
- * @param index from 0, dense
+ * @param term the term of the leader that wrote it
+ * @param index starts at 0 and has no gaps
  */
 public record LogPosition(long term, long index) {
 

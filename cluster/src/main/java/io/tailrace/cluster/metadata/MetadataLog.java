@@ -28,32 +28,32 @@ public interface MetadataLog extends AutoCloseable {
     CompletionStage<Long> append(byte[] entry);
 
     /**
-     * Stops leading, as far as another node can lead: hands over to a voter that was heard of lately, which is then elected at once, or stops and
-     * lets the others notice. Fails if it does not lead, or could not stop in time.
+     * Gives up leadership. Transfers it to a recently heard voter, which is elected at once, or else steps down and
+     * lets the others notice. Fails if this node does not lead, or could not step down in time.
      */
     CompletionStage<Void> resign();
 
-    /** The voters and observers of the log, as this node sees them. On any thread; returns at once. */
+    /** Returns this node's view of the voters and observers. Thread-safe and non-blocking. */
     QuorumView describe();
 
     /**
-     * Lets a node take part, if this node leads the log: as a voter while there are fewer than {@code votersMost}, else as an observer that gets
-     * the log and has no vote. A voter or observer of the same node id with another directory has lost its disk and is replaced by it. Done at
-     * once if the node takes part already.
+     * Adds a node to the quorum: as a voter while there are fewer than {@code maxVoters}, otherwise as an observer. A
+     * member with the same node id and another directory has lost its disk, and is replaced. Completes at once if the
+     * node is already a member.
      *
-     * <p>Fails if this node does not lead, or another change of members is under way; the caller then retries.
+     * <p>Fails if this node does not lead, or another membership change is running; the caller then retries.
      */
-    CompletionStage<Void> admit(int nodeId, String directoryId, String address, int votersMost);
+    CompletionStage<Void> admit(int nodeId, String directoryId, String address, int maxVoters);
 
     /**
-     * Lets a node take part no more, if this node leads the log and is not the one. Where that leaves fewer than {@code votersMost} voters, an
-     * observer that was heard of lately takes the place. Done at once if the node does not take part. Fails as {@link #admit} does.
+     * Removes a node other than the leader from the quorum. If fewer than {@code maxVoters} voters remain, a recently
+     * heard observer is promoted. Completes at once if the node is not a member. Fails as {@link #admit} does.
      */
-    CompletionStage<Void> expel(int nodeId, int votersMost);
+    CompletionStage<Void> expel(int nodeId, int maxVoters);
 
     /**
-     * Gives a vote to a node that observes, or takes that of a voter, which observes from then on; if this node leads the log and, to lose its vote,
-     * is not the one. Done at once if it is so, or if the node does not take part. Fails as {@link #admit} does.
+     * Promotes an observer to a voter, or demotes a voter other than the leader. Completes at once if the node already
+     * has that role, or is not a member. Fails as {@link #admit} does.
      */
     CompletionStage<Void> setVote(int nodeId, boolean votes);
 
@@ -70,28 +70,31 @@ public interface MetadataLog extends AutoCloseable {
         /** The log starts with this snapshot, which replaces all earlier entries. */
         void onRestored(LogPosition position, byte[] snapshot);
 
-        /** An entry is committed; in order, none left out, each once for each start of the log. */
+        /** Called for each committed entry, in order and without gaps, once after each start of the log. */
         void onCommitted(LogPosition position, byte[] entry);
 
         /**
-         * Another node leads, or this one.
+         * Called when the leader changes.
          *
-         * @param leaderId its node id, or -1 if none is known. This node's own id is reported only after every entry of earlier
-         *     terms
+         * @param leaderId its node id, or -1 if none is known. This node's own id is reported only after every entry of
+         *     earlier terms
          */
         void onLeadership(long term, int leaderId);
 
-        /** The log is broken and takes part no more: the node must stop. */
+        /** Called when the log has failed permanently. The node must stop. */
         void onFailed(Throwable cause);
 
-        /** All that was applied so far, for the log to start with next time. Called on any thread at any time. */
+        /**
+         * Returns a snapshot of all applied entries, from which the log starts next time. Called on any thread at any
+         * time.
+         */
         Snapshot snapshot();
     }
 
     /**
-     * State made of the entries up to and including {@code position}.
+     * The state after applying the entries up to and including {@code position}.
      *
-     * @param position {@link LogPosition#START} if nothing was applied yet; then {@code bytes} is not looked at
+     * @param position {@link LogPosition#START} if nothing was applied yet; {@code bytes} is then ignored
      */
     record Snapshot(LogPosition position, byte[] bytes) {}
 }

@@ -10,22 +10,23 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * One record of the metadata log. Records are applied in log order, and only to a {@link ClusterImage}. The controller decided
- * their content before, so applying them decides nothing and draws no randomness.
+ * One record of the metadata log. Records are applied in log order, and only to a {@link ClusterImage}. The controller
+ * decided their content before, so applying them decides nothing and draws no randomness.
  *
- * <p>The bytes are the record codec's. Kinds to come (delegation tokens) get new
- * type codes; a kind that an older program does not know stops it.
+ * <p>The record codec defines the bytes. A new kind of record gets a new type code, and stops any older release that
+ * reads it.
  */
 public sealed interface MetadataRecord {
 
-    /** The first record of every log: to which cluster it belongs. */
+    /** The first record of every log. It names the cluster. */
     record ClusterFormed(String clusterId) implements MetadataRecord {}
 
     /**
-     * A node has started, and may not lead before {@link BrokerFencingChanged} lets it, unless {@code fenced} is false.
+     * Registers a node that has started. If {@code fenced} is true, it may not lead until a
+     * {@link BrokerFencingChanged} unfences it.
      *
-     * @param brokerEpoch the version of the image that this record makes
-     * @param incarnationId drawn by the process that registered
+     * @param brokerEpoch the version of the image that this record produces
+     * @param incarnationId chosen by the registering process
      */
     record BrokerRegistered(
             int nodeId,
@@ -44,10 +45,10 @@ public sealed interface MetadataRecord {
 
     record BrokerFencingChanged(int nodeId, long brokerEpoch, boolean fenced) implements MetadataRecord {}
 
-    /** The node is shutting down: it stays what it is to clients, and is given nothing more to lead. Ends with its next registration. */
+    /** The node is shutting down. Clients still see it, but it gets no new leaderships until it registers again. */
     record BrokerLeaving(int nodeId, long brokerEpoch) implements MetadataRecord {}
 
-    /** A topic with all its partitions and overrides, in one record so that it can never be half there. */
+    /** Creates a topic with all its partitions and overrides. It is one record, so that creation is atomic. */
     record TopicCreated(String name, Uuid id, List<PartitionImage> partitions, Map<String, String> configs)
             implements MetadataRecord {
         public TopicCreated {
@@ -58,17 +59,19 @@ public sealed interface MetadataRecord {
 
     record TopicDeleted(Uuid id) implements MetadataRecord {}
 
-    /** @param partitions numbered on from the last one the topic had */
+    /**
+     * @param partitions their indexes continue after the topic's last partition
+     */
     record PartitionsAdded(Uuid topicId, List<PartitionImage> partitions) implements MetadataRecord {
         public PartitionsAdded {
             partitions = List.copyOf(partitions);
         }
     }
 
-    /** The partition is now this, whole. */
+    /** Replaces the whole state of a partition. */
     record PartitionChanged(Uuid topicId, PartitionImage partition) implements MetadataRecord {}
 
-    /** Overrides of one target: {@code set} then {@code removed}. */
+    /** Changes the overrides of one target: applies {@code set} first, then {@code removed}. */
     record ConfigChanged(ConfigTarget target, Map<String, String> set, List<String> removed) implements MetadataRecord {
         public ConfigChanged {
             set = Map.copyOf(set);
@@ -86,16 +89,21 @@ public sealed interface MetadataRecord {
 
     record AclDeleted(Acl acl) implements MetadataRecord {}
 
-    /** @param credential as in {@link io.tailrace.cluster.access.AccessImage}; empty if the user has none of that mechanism any more */
+    /**
+     * @param credential as in {@link io.tailrace.cluster.access.AccessImage}; empty deletes the user's credential for
+     *     this mechanism
+     */
     record CredentialChanged(String user, String mechanism, Optional<String> credential) implements MetadataRecord {
 
-        /** Without the credential. */
+        /** Omits the credential, so that it never reaches a log. */
         @Override
         public String toString() {
             return "CredentialChanged[" + user + ", " + mechanism + "]";
         }
     }
 
-    /** @param value empty if there is none any more */
+    /**
+     * @param value empty deletes the quota
+     */
     record QuotaChanged(QuotaEntity entity, String key, Optional<Double> value) implements MetadataRecord {}
 }

@@ -5,17 +5,16 @@ import java.util.List;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What the disks of a node hold, as the controller needs it to plan moves. A node sends everything at first, and then
- * what has changed.
+ * A node's report of its disk usage, from which the controller plans moves. The first report is full, and later ones
+ * are incremental.
  *
- * @param looks how often the node has looked at its logs; grows when the sizes are new
- * @param usedBytes of all logs
- * @param freeBytes that logs can still take
- * @param fromStart whether this is a full report, with all partitions that the node leads
- * @param isComplete whether nothing is left for the next report
- * @param led partitions that the node leads; those that changed since the last report
- * @param copying replicas that a reassignment adds on this node, with the bytes that they have already; always all of
- *     them
+ * @param looks the number of times that the node has measured its logs; grows when the sizes are new
+ * @param usedBytes the size of all logs
+ * @param freeBytes the space that is left for logs
+ * @param fromStart true if this starts a full report of all partitions that the node leads
+ * @param isComplete false if more partitions follow in the next report
+ * @param led the led partitions that changed since the last report
+ * @param copying all replicas that a reassignment adds on this node, with the bytes copied so far
  */
 public record NodeLoad(
         long looks,
@@ -26,7 +25,9 @@ public record NodeLoad(
         List<Replica> led,
         List<Replica> copying) {
 
-    /** @param bytesInPerSecond what producers write, on the average of some minutes */
+    /**
+     * @param bytesInPerSecond the produce rate, averaged over some minutes
+     */
     public record Replica(Uuid topicId, int partition, long bytes, long bytesInPerSecond) {}
 
     public NodeLoad {

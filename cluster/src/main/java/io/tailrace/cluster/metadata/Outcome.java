@@ -4,9 +4,9 @@ package io.tailrace.cluster.metadata;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * How one item of a request went, in Kafka's own codes.
+ * The result of one item of a request, with Kafka's error code.
  *
- * @param message for a person to read; empty if the code says it all, or if nothing went wrong
+ * @param message a human-readable explanation; empty on success, or if the code is enough
  */
 public record Outcome(Errors error, String message) {
 

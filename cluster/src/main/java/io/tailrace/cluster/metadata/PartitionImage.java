@@ -4,20 +4,22 @@ package io.tailrace.cluster.metadata;
 import java.util.List;
 
 /**
- * One partition as the metadata log has it.
+ * The metadata of one partition.
  *
  * @param index partition number, from 0
  * @param replicas node ids in order of preference; the first is the preferred leader
  * @param isr in-sync replicas, a subset of {@code replicas}
- * @param elr eligible leader replicas (KIP-966): out of sync but known to hold every record below the high watermark. They are because they
- *     left the ISR when it was, or became, smaller than min.insync.replicas, and a leader does not raise the high watermark while it is
- * @param lastKnownElr ELR members that came back unclean (KIP-966)
+ * @param elr eligible leader replicas (KIP-966): out of sync but known to hold every record below the high watermark.
+ *     They left the ISR when it was, or became, smaller than min.insync.replicas, and the high watermark does not
+ *     advance in that state
+ * @param lastKnownElr ELR members that restarted after an unclean shutdown (KIP-966)
  * @param addingReplicas replicas that a reassignment adds (KIP-455)
  * @param removingReplicas replicas that a reassignment removes (KIP-455)
  * @param leader node id, or {@link #NO_LEADER}
- * @param leaderEpoch grows by one with every change of leader, and when fetches of before are not to count any more; from 0
+ * @param leaderEpoch grows by one with every change of leader, and when earlier fetches must be fenced; from 0
  * @param partitionEpoch grows by one with every change of this record; compared and set by AlterPartition
- * @param late members of ISR and ELR that may have committed records in memory only ({@link LateSyncs}), in ascending order
+ * @param late members of ISR and ELR that may have committed records in memory only ({@link LateSyncs}), in ascending
+ *     order
  */
 public record PartitionImage(
         int index,
@@ -35,7 +37,7 @@ public record PartitionImage(
     /** The leader of a partition that has none. */
     public static final int NO_LEADER = -1;
 
-    /** A new partition, led by its first replica, all in sync. */
+    /** Returns a new partition, led by its first replica, all in sync. */
     public static PartitionImage created(int index, List<Integer> replicas) {
         return new PartitionImage(
                 index,
@@ -87,22 +89,22 @@ public record PartitionImage(
     }
 
     /**
-     * Whether the replica has crashed or failed, and stays in the ELR only because all other eligible replicas are late. It leads
-     * if they crash too.
+     * Returns true if the replica has crashed or failed, and stays in the ELR only because all other eligible replicas
+     * are late. It leads if they crash too.
      */
     public boolean isReserve(int node) {
         return elr.contains(node) && lastKnownElr.contains(node);
     }
 
     /**
-     * How many replicas must be in sync for a write to count: {@code min.insync.replicas}, or all if there are fewer. Replicas
-     * that a running reassignment adds do not count, so producers need not wait for their copy.
+     * Returns how many replicas must be in sync for a write to count: {@code min.insync.replicas}, or all if there are
+     * fewer. Replicas that a running reassignment adds do not count, so producers need not wait for their copy.
      */
     public int leastInSync(int minInSync) {
         return Math.max(1, Math.min(minInSync, replicas.size() - addingReplicas.size()));
     }
 
-    /** This partition with another ISR; leader and epochs as they are. */
+    /** Returns a copy with another ISR. Leader and epochs are unchanged. */
     public PartitionImage withIsr(List<Integer> changed) {
         return new PartitionImage(
                 index,
@@ -118,7 +120,7 @@ public record PartitionImage(
                 late);
     }
 
-    /** This partition with another leader; epochs as they are. */
+    /** Returns a copy with another leader. The epochs are unchanged. */
     public PartitionImage withLeader(int changed) {
         return new PartitionImage(
                 index,
@@ -134,7 +136,6 @@ public record PartitionImage(
                 late);
     }
 
-    /** This partition with other eligible leader replicas. */
     public PartitionImage withElr(List<Integer> changed, List<Integer> lastKnown) {
         return new PartitionImage(
                 index,
@@ -150,7 +151,6 @@ public record PartitionImage(
                 late);
     }
 
-    /** This partition with other late replicas. */
     public PartitionImage withLate(List<Integer> changed) {
         return new PartitionImage(
                 index,
@@ -166,15 +166,15 @@ public record PartitionImage(
                 changed);
     }
 
-    /** This partition with other replicas, and with no reassignment unless the arguments describe one. */
+    /** Returns a copy with other replicas and another reassignment state. */
     public PartitionImage withReplicas(List<Integer> changed, List<Integer> adding, List<Integer> removing) {
         return new PartitionImage(
                 index, changed, isr, elr, lastKnownElr, adding, removing, leader, leaderEpoch, partitionEpoch, late);
     }
 
     /**
-     * This partition as what comes after {@code before}: the epochs grow as they must. The leader epoch also grows when a replica is no longer
-     * one, so that a fetch of it is fenced.
+     * Returns this partition with the epochs that follow those of {@code before}. The leader epoch grows if the leader
+     * changed, or if a replica was removed, so that its fetches are fenced.
      */
     public PartitionImage after(PartitionImage before) {
         boolean sameEpoch = leader == before.leader && replicas.containsAll(before.replicas);

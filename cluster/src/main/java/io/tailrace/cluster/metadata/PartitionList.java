@@ -10,8 +10,8 @@ import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions of a large topic: an immutable list in chunks, which the next image shares but for those that changed. Were it one array, a
- * thousand changes to a topic of a hundred thousand partitions would copy a hundred million entries.
+ * An immutable list of a large topic's partitions, stored in chunks. The next image shares all unchanged chunks. With a
+ * single array, a thousand changes to a topic of 100,000 partitions would copy 100 million entries.
  *
  * <p>A list that fits one chunk is a plain {@link List}.
  */
@@ -30,7 +30,7 @@ final class PartitionList extends AbstractList<PartitionImage> implements Random
         this.size = size;
     }
 
-    /** An immutable list of these: the same one if it is immutable. */
+    /** Returns an immutable copy, or the argument if it is already immutable. */
     static List<PartitionImage> copyOf(List<PartitionImage> partitions) {
         if (partitions instanceof PartitionList || partitions.size() <= CHUNK) {
             return partitions instanceof PartitionList ? partitions : List.copyOf(partitions);
@@ -53,15 +53,15 @@ final class PartitionList extends AbstractList<PartitionImage> implements Random
         return size;
     }
 
-    /** Visits the indexes at which two lists do not have the same object; chunks that they share are not looked at. */
-    @SuppressWarnings("ReferenceEquality") // images share what did not change
+    /** Visits the indexes at which two lists hold different objects. Skips the chunks that they share. */
+    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
     static void differences(
             List<PartitionImage> before, List<PartitionImage> now, TopicDifference.PartitionVisitor visitor) {
-        int most = Math.max(before.size(), now.size());
-        for (int from = 0; from < most; from += CHUNK) {
+        int maxSize = Math.max(before.size(), now.size());
+        for (int from = 0; from < maxSize; from += CHUNK) {
             PartitionImage[] shared = chunk(before, from);
             if (shared == null || shared != chunk(now, from)) {
-                for (int index = from; index < Math.min(from + CHUNK, most); index++) {
+                for (int index = from; index < Math.min(from + CHUNK, maxSize); index++) {
                     PartitionImage old = index < before.size() ? before.get(index) : null;
                     PartitionImage current = index < now.size() ? now.get(index) : null;
                     if (old != current) {
@@ -76,7 +76,7 @@ final class PartitionList extends AbstractList<PartitionImage> implements Random
         return list instanceof PartitionList ours && from < ours.size ? ours.chunks[from >> BITS] : null;
     }
 
-    /** The next list, being made: a chunk is copied before its first change. Used once. */
+    /** Builds the next list, and copies each chunk before its first change. Used once. */
     static final class Draft {
 
         private final List<PartitionImage[]> chunks;

@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable map whose changed copies share all but a few small nodes with the original.
  *
- * <p>A new {@link ClusterImage} is made for every batch of metadata records. Were its maps copied, creating 10,000 topics one by one would
- * copy fifty million entries; here each step copies the path from the root to one leaf: about two nodes of at most 32 slots at 10,000
- * entries, three at a million. Look-ups follow the same path.
+ * <p>A new {@link ClusterImage} is made for every batch of metadata records. If its maps were copied, creating 10,000
+ * topics one by one would copy fifty million entries; here each step copies the path from the root to one leaf: about
+ * two nodes of at most 32 slots at 10,000 entries, three at a million. Look-ups follow the same path.
  *
- * <p>The structure is a hash trie in the compressed form of Steindorff and Vinju ("Optimizing Hash-Array Mapped Tries for Fast and Lean
- * Immutable JVM Collections", OOPSLA 2015): a node holds the entries and the sub-nodes that exist, in one array, and two 32-bit maps say
- * which of the 32 possible places are which. Five bits of the (spread) hash choose the place at each level. Keys whose 32 bits agree share a
- * bucket at the bottom, searched in order.
+ * <p>The structure is a hash trie in the compressed form of Steindorff and Vinju ("Optimizing Hash-Array Mapped Tries
+ * for Fast and Lean Immutable JVM Collections", OOPSLA 2015): a node holds the entries and the sub-nodes that exist, in
+ * one array, and two 32-bit maps say which of the 32 possible places are which. Five bits of the (spread) hash choose
+ * the place at each level. Keys whose 32 bits agree share a bucket at the bottom, searched in order.
  *
- * <p>The order of iteration depends on the keys' hash codes alone (for keys whose hashes do not clash), so it is the same on every node and
- * in every run for the key types used here. Null keys and values are refused. Safe from any thread.
+ * <p>The order of iteration depends on the keys' hash codes alone (for keys whose hashes do not clash), so it is the
+ * same on every node and in every run for the key types used here. Null keys and values are refused. Thread-safe.
  */
 final class PersistentMap<K, V> extends AbstractMap<K, V> {
 
     private static final int BITS = 5;
-    private static final int DEEPEST_SHIFT = 30;
+    private static final int MAX_SHIFT = 30;
     private static final PersistentMap<?, ?> EMPTY = new PersistentMap<>(new Node(0, 0, new Object[0]), 0);
 
     private final Node root;
@@ -46,7 +46,7 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
         return (PersistentMap<K, V>) EMPTY;
     }
 
-    /** The map itself if it is one of ours already, else a copy. */
+    /** Returns the argument if it is already a persistent map, otherwise a copy. */
     static <K, V> PersistentMap<K, V> of(Map<K, V> map) {
         if (map instanceof PersistentMap<K, V> ours) {
             return ours;
@@ -58,14 +58,14 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
         return copy;
     }
 
-    /** This map with {@code key} bound to {@code value}. */
+    /** Returns this map with {@code key} bound to {@code value}. */
     PersistentMap<K, V> with(K key, V value) {
         boolean isNew = !containsKey(key);
         Node changed = put(root, spread(key), 0, key, value);
         return new PersistentMap<>(changed, isNew ? size + 1 : size);
     }
 
-    /** This map without {@code key}; itself if it has no such key. */
+    /** Returns this map without {@code key}; itself if it has no such key. */
     PersistentMap<K, V> without(K key) {
         return containsKey(key) ? new PersistentMap<>(remove(root, spread(key), 0, key), size - 1) : this;
     }
@@ -85,11 +85,11 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
         return find(root, spread(key), 0, key);
     }
 
-    /** What a key has in a map of which {@code from}, at this level, has all that its hash leads to. */
+    /** Looks a key up in the subtree {@code from}, whose level is {@code fromShift}. Returns null if it is absent. */
     @SuppressWarnings("unchecked")
     private static <V> @Nullable V find(Node from, int hash, int fromShift, Object key) {
         Node node = from;
-        for (int shift = fromShift; shift <= DEEPEST_SHIFT + BITS; shift += BITS) {
+        for (int shift = fromShift; shift <= MAX_SHIFT + BITS; shift += BITS) {
             if (node.isBucket()) {
                 int at = node.findInBucket(key);
                 return at < 0 ? null : (V) node.slots[at + 1];
@@ -133,7 +133,7 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
     }
 
     private static Node pair(int hashA, Object a, Object valueA, int hashB, Object b, Object valueB, int shift) {
-        if (shift > DEEPEST_SHIFT) {
+        if (shift > MAX_SHIFT) {
             return new Node(Node.BUCKET, 0, new Object[] {a, valueA, b, valueB});
         }
         int bitA = bit(hashA, shift);
@@ -172,7 +172,7 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
     @FunctionalInterface
     interface Difference<K, V> {
 
-        /** Null stands for a map that does not have the key. */
+        /** A null value means that the key is absent from that map. */
         void accept(K key, @Nullable V before, @Nullable V now);
     }
 
@@ -184,7 +184,7 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
         differences(before.root, root, 0, visitor);
     }
 
-    @SuppressWarnings("ReferenceEquality") // what is shared is the same object
+    @SuppressWarnings("ReferenceEquality") // shared nodes are the same object
     private static <K, V> void differences(Node before, Node now, int shift, Difference<K, V> visitor) {
         if (before == now) {
             return;
@@ -255,7 +255,10 @@ final class PersistentMap<K, V> extends AbstractMap<K, V> {
      */
     private record Node(int entries, int children, Object[] slots) {
 
-        /** Stands in {@code entries} with {@code slots} of four or more: no node has exactly one entry bit and two or more entries. */
+        /**
+         * The value of {@code entries} that marks a collision bucket. It is unambiguous, because an ordinary node with
+         * one entry bit and no children has only two slots.
+         */
         static final int BUCKET = 1;
 
         boolean isBucket() {

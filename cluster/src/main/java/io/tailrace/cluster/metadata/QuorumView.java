@@ -4,11 +4,11 @@ package io.tailrace.cluster.metadata;
 import java.util.List;
 
 /**
- * The nodes that keep the metadata log, as one of them sees them. Only the leader knows how far the others are.
+ * One node's view of the metadata quorum. Only the leader knows the progress of the others.
  *
- * @param leaderId node id; -1 if unknown
- * @param term of the leader: grows with every election
- * @param endIndex exclusive end of what is committed, as far as this node knows
+ * @param leaderId -1 if unknown
+ * @param term grows with every election
+ * @param endIndex the exclusive end of the committed entries, as far as this node knows
  */
 public record QuorumView(int leaderId, long term, long endIndex, List<Member> voters, List<Member> observers) {
 

@@ -6,10 +6,10 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of the topic of one name between two images.
+ * The change of one topic name between two images.
  *
- * @param before null if there was none
- * @param now null if there is none any more
+ * @param before null if the topic did not exist
+ * @param now null if it no longer exists
  */
 public record TopicDifference(@Nullable TopicImage before, @Nullable TopicImage now) {
 
@@ -17,11 +17,11 @@ public record TopicDifference(@Nullable TopicImage before, @Nullable TopicImage 
     @FunctionalInterface
     public interface PartitionVisitor {
 
-        /** Null stands for an image that does not have the partition. */
+        /** A null argument means that the partition is absent from that image. */
         void accept(int index, @Nullable PartitionImage before, @Nullable PartitionImage now);
     }
 
-    /** The id of a topic that is gone, also if one of the same name has come; null if none went. */
+    /** Returns the id of the deleted topic, even if it was recreated under the same name; null if none was deleted. */
     public @Nullable Uuid deletedId() {
         return before == null || (now != null && now.id().equals(before.id())) ? null : before.id();
     }

@@ -6,10 +6,10 @@ import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
 /**
- * One topic as the metadata log has it.
+ * The metadata of one topic.
  *
- * @param partitions by partition number, dense from 0
- * @param configs what was set on this topic, by Kafka's names; defaults are not in here
+ * @param partitions indexed by partition number
+ * @param configs the topic's own overrides, without defaults
  */
 public record TopicImage(String name, Uuid id, List<PartitionImage> partitions, Map<String, String> configs) {
 

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
-/** What {@link ByteWriter} wrote. Every read is bounded by what is left; bytes that end early are a {@link MetadataFormatException}. */
+/**
+ * Reads the encoding of {@link ByteWriter}. Every read is bounds-checked, and truncated input causes a
+ * {@link MetadataFormatException}.
+ */
 final class ByteReader {
 
     private final byte[] bytes;
@@ -74,7 +77,9 @@ final class ByteReader {
         return (int) value;
     }
 
-    /** A count of things that take at least one byte each, so never more than what is left. */
+    /**
+     * Reads an element count. Each element takes at least one byte, so a count above the remaining bytes is rejected.
+     */
     int count() {
         long count = uvarint();
         if (count < 0 || count > remaining()) {

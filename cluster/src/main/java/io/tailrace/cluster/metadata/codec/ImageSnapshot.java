@@ -38,7 +38,10 @@ public final class ImageSnapshot {
 
     private ImageSnapshot() {}
 
-    /** Records that make this image of an empty one, but for {@code version} and {@code controllerId}. */
+    /**
+     * Returns the records that rebuild this image from an empty one, except for {@code version} and
+     * {@code controllerId}.
+     */
     public static List<MetadataRecord> records(ClusterImage image) {
         List<MetadataRecord> records = new ArrayList<>();
         records.add(new ClusterFormed(image.clusterId()));

@@ -71,11 +71,11 @@ import org.apache.kafka.common.resource.ResourceType;
  * uvarint   := base 128, least significant group first     varint := zigzag, then uvarint
  * </pre>
  *
- * So a new partition on one node takes three bytes. Integrity (checksums, torn tails) is the log's business, not this format's.
+ * So a new partition on one node takes three bytes. Integrity (checksums, torn tails) is left to the log.
  *
- * <p><b>Evolution.</b> A type or version that this program does not know is refused: an image that skipped a record would be wrong. A body is
- * changed by raising its version. Types are never reused; 30 to 39 are set aside for access control, 40 to 49 for credentials and delegation
- * tokens, 50 to 59 for quotas.
+ * <p><b>Evolution.</b> A type or version that this program does not know is refused: an image that skipped a record
+ * would be wrong. A body is changed by raising its version. Types are never reused; 30 to 39 are set aside for access
+ * control, 40 to 49 for credentials and delegation tokens, 50 to 59 for quotas.
  */
 public final class MetadataRecordCodec {
 
@@ -84,7 +84,7 @@ public final class MetadataRecordCodec {
 
     private MetadataRecordCodec() {}
 
-    /** One record, without the head of an entry. */
+    /** Encodes one record, without the entry header. */
     public static byte[] encode(MetadataRecord record) {
         ByteWriter body = new ByteWriter(64);
         int type = writeBody(record, body);
@@ -96,7 +96,7 @@ public final class MetadataRecordCodec {
         return framed.toBytes();
     }
 
-    /** One entry of records that are encoded already. */
+    /** Combines encoded records into one log entry. */
     public static byte[] entry(List<byte[]> records) {
         int length = 1;
         for (byte[] record : records) {
@@ -109,7 +109,7 @@ public final class MetadataRecordCodec {
     }
 
     /**
-     * The records of one entry.
+     * Returns the records of one entry.
      *
      * @throws MetadataFormatException if damaged, or written by a newer program
      */

@@ -5,9 +5,11 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.List;
 
 /**
- * The {@code partition} of {@link MetadataRecordCodec}'s grammar: what is as in a new partition takes no byte.
+ * The {@code partition} of {@link MetadataRecordCodec}'s grammar: fields with the values of a new partition take no
+ * bytes.
  *
- * <p>All flags are in use, so another field needs a new record version. Releases without late replicas stop at that flag.
+ * <p>All flags are in use, so another field needs a new record version. Releases without late replicas stop at that
+ * flag.
  */
 final class PartitionCodec {
 
