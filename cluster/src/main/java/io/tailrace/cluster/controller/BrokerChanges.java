@@ -22,18 +22,18 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Decides what nodes ask for themselves: to be registered, fenced, given producer ids.
+ * Handles the requests that nodes make for themselves: registration, fencing and producer ids.
  *
- * <p>A broker epoch is the version of the image that the registration makes; it grows with each start of a node. Another process
- * may not register a node that is running. The exception is the controller's own node: its incarnation shows that it is this
- * process, which holds the lock on the data, so the earlier process is dead. So is a node that never reached this controller,
- * once another process has its directory ({@link Incarnation}).
+ * <p>A broker epoch is the version of the image that the registration produces, so it grows with each start of a node.
+ * A second process may not register under the id of a running node. There are two exceptions, in which the earlier
+ * process must be dead. One is the controller's own node, whose process holds the lock on the data. The other is a node
+ * that never reached this controller, once another process has its directory ({@link Incarnation}).
  *
  * <p>A node leaves the ISR and the ELR after an unclean shutdown, which its stored broker epoch reveals (KIP-966).
  */
 public final class BrokerChanges {
 
-    /** As many as Kafka hands out at once. */
+    /** The same block size as in Kafka. */
     static final int PRODUCER_ID_BLOCK = 1000;
 
     private final ControllerConfig config;
@@ -95,15 +95,15 @@ public final class BrokerChanges {
     }
 
     /**
-     * Whether the registered process has ended without being fenced, as after a restart of all nodes. It has then sent no
-     * heartbeat since this node leads, and the new process has its directory.
+     * Returns true if the registered process has ended without being fenced, as after a restart of all nodes. It has
+     * then sent no heartbeat since this node leads, and the new process has its directory.
      */
     private boolean hasEnded(BrokerImage before, RegisterBroker request) {
         return !sessions.wasHeard(request.nodeId())
-                && Incarnation.areOfOneDirectory(before.incarnationId(), request.incarnationId());
+                && Incarnation.haveSameDirectory(before.incarnationId(), request.incarnationId());
     }
 
-    /** A node that runs may listen elsewhere from now on; all else of its registration stays. */
+    /** Updates the endpoints of a running node, and keeps the rest of its registration. */
     private static Outcome readdress(BrokerImage before, RegisterBroker request, Draft draft) {
         return before.leaving() || before.endpoints().equals(request.endpoints())
                 ? Outcome.ok()
@@ -125,8 +125,7 @@ public final class BrokerChanges {
     ControllerReply unregister(UnregisterBroker request, Draft draft) {
         BrokerImage broker = draft.image().brokers().get(request.nodeId());
         if (broker == null && !ScalingNodes.isStaying(request.nodeId(), draft.image())) {
-            return new Done(
-                    Outcome.ok()); // the controller has unregistered the emptied node before the operator's script
+            return new Done(Outcome.ok()); // the controller has already unregistered the drained node
         }
         if (broker == null) {
             return new Done(Outcome.refused(
@@ -135,7 +134,7 @@ public final class BrokerChanges {
         if (request.nodeId() == config.nodeId()) {
             return new Done(Outcome.refused(
                     Errors.INVALID_REQUEST,
-                    "Node " + request.nodeId() + " is the controller and cannot take itself out."));
+                    "Node " + request.nodeId() + " is the controller and cannot unregister itself."));
         }
         moves.departed(request.nodeId(), true, draft);
         sessions.forget(request.nodeId());
@@ -184,7 +183,7 @@ public final class BrokerChanges {
                         "Node " + nodeId + " is not registered with broker epoch " + brokerEpoch + "."));
     }
 
-    /** Only after {@link #staleness} was empty. */
+    /** Returns a node's registration. Call it only after {@link #staleness} has found no error. */
     static BrokerImage registered(int nodeId, ClusterImage image) {
         BrokerImage broker = image.brokers().get(nodeId);
         if (broker == null) {

@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Decides AlterConfigs. All changes of one target happen together or not at all; APPEND and SUBTRACT read the value as it is at this moment
- * of the log, so that two clients that append at once both win.
+ * Decides AlterConfigs. The changes of one target are atomic. APPEND and SUBTRACT read the value at the current log
+ * position, so that concurrent appends of two clients both take effect.
  */
 final class ConfigAlterations {
 
@@ -87,7 +87,7 @@ final class ConfigAlterations {
         try {
             nodeId = Integer.parseInt(name);
         } catch (NumberFormatException e) {
-            return Optional.of(invalid("A node is named by its number, not by '" + name + "'."));
+            return Optional.of(invalid("A broker resource must be named by its node id, not by '" + name + "'."));
         }
         return image.brokers().containsKey(nodeId)
                 ? Optional.empty()
@@ -121,7 +121,7 @@ final class ConfigAlterations {
                     if (!policy.isList(target.kind(), change.key())) {
                         return Outcome.refused(
                                 Errors.INVALID_CONFIG,
-                                change.key() + " is no list; " + change.operation() + " does not apply to it.");
+                                change.key() + " is not a list; " + change.operation() + " does not apply to it.");
                     }
                     String current = Optional.ofNullable(after.get(change.key()))
                             .or(() -> policy.defaultValue(target.kind(), change.key()))

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Checks a new configuration: its values by the {@link ConfigPolicy}, then whether this cluster can follow it. */
+/** Validates a new configuration: first its values with the {@link ConfigPolicy}, then whether all nodes support it. */
 record ConfigChecks(ConfigPolicy policy, FeatureChanges features) {
 
     private static final String SCHEMAS_TOPIC = "_schemas";

@@ -63,10 +63,10 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class Controller implements Machine<ControllerEvent, ControllerEffect> {
 
-    /** Decided and not yet committed, in bytes; above it requests are turned away. */
-    static final int OUTBOX_BYTES_MAX = 64 << 20;
+    /** The maximum size of decided but uncommitted records. Above it, requests are rejected. */
+    static final int MAX_OUTBOX_BYTES = 64 << 20;
 
-    private static final int NOBODY = -1;
+    private static final int NO_NODE = -1;
 
     private enum State {
         FOLLOWING,
@@ -81,7 +81,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private long term;
 
     /** The previous leader of the metadata log, as far as this node knows. */
-    private int predecessor = NOBODY;
+    private int predecessor = NO_NODE;
 
     private LogPosition position = LogPosition.START;
     private ClusterImage committed = ClusterImage.empty("");
@@ -116,7 +116,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
         return effects;
     }
 
-    /** What the log says, as far as it was applied. */
+    /** Returns the image of the committed entries that were applied so far. */
     ClusterImage image() {
         return committed;
     }
@@ -126,7 +126,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             refuse(it.requestId(), Errors.NOT_CONTROLLER, "This node does not lead the metadata log.", effects);
             return;
         }
-        if (outbox.bytes() > OUTBOX_BYTES_MAX) {
+        if (outbox.bytes() > MAX_OUTBOX_BYTES) {
             refuse(
                     it.requestId(),
                     Errors.THROTTLING_QUOTA_EXCEEDED,
@@ -145,7 +145,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     }
 
     private void ticked(long nowMs, List<ControllerEffect> effects) {
-        if (state != State.LEADING || outbox.bytes() > OUTBOX_BYTES_MAX) {
+        if (state != State.LEADING || outbox.bytes() > MAX_OUTBOX_BYTES) {
             return;
         }
         Draft draft = new Draft(drafted);
@@ -160,11 +160,11 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             return;
         }
         boolean lead = it.leaderId() == config.nodeId();
-        if (it.leaderId() != NOBODY && !lead) {
+        if (it.leaderId() != NO_NODE && !lead) {
             predecessor = it.leaderId();
         }
         if (!lead) {
-            abandon("Another node has come to lead the metadata log.", effects);
+            abandon("Another node now leads the metadata log.", effects);
         }
         publish(committed.withController(it.leaderId()), effects);
         if (lead && state == State.FOLLOWING) {
@@ -172,18 +172,18 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             term = it.term();
             discardDraft();
             decisions.begin(committed, nowMs);
-            if (predecessor != NOBODY) {
-                decisions.suspect(predecessor, nowMs); // that it leads no more may be since it hangs
+            if (predecessor != NO_NODE) {
+                decisions.suspect(predecessor, nowMs); // it may have lost its leadership because it hangs
             }
             form(effects);
         }
     }
 
-    /** The first leader of a new log writes down what the cluster is; a later one checks it. */
+    /** Writes the initial records of a new log, or verifies the cluster id of an existing one. */
     private void form(List<ControllerEffect> effects) {
         List<MetadataRecord> restored = config.restored();
         if (committed.version() < restored.size()) {
-            // They may take several entries; the version says how far an earlier leader came.
+            // The restored records may span several entries. The version shows how many an earlier leader has written.
             Draft rest = new Draft(drafted);
             rest.emitEach(restored.subList((int) committed.version(), restored.size()));
             drafted = rest.image();
@@ -206,7 +206,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
         Draft draft = new Draft(drafted);
         Outcome outcome = draft.emit(records);
         if (!outcome.isOk()) {
-            throw new IllegalStateException("the first records of a cluster are few and short: " + outcome);
+            throw new IllegalStateException("the initial records of the cluster were rejected: " + outcome);
         }
         drafted = draft.image();
         outbox.add(draft.units());
@@ -221,10 +221,10 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             throw new IllegalStateException("entry " + it.position() + " is committed after " + position);
         }
         if (state == State.LEADING && it.position().term() > term) {
-            abandon("Another node has come to lead the metadata log.", effects);
+            abandon("Another node now leads the metadata log.", effects);
         }
-        if (state == State.LEADING && !outbox.isUnderWay(it.entry())) {
-            fail("Entry " + it.position() + " was written by somebody else while this node leads.", effects);
+        if (state == State.LEADING && !outbox.isInFlight(it.entry())) {
+            fail("Entry " + it.position() + " was written by another node while this node leads.", effects);
             return;
         }
         position = it.position();
@@ -233,7 +233,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
             reply(outbox.settled(), effects);
             flush(effects);
             if (drafted.version() == committed.version()) {
-                drafted = committed; // the same, in one copy
+                drafted = committed; // equal content, so keep only one copy
             }
         } else {
             drafted = committed;
@@ -252,7 +252,7 @@ public final class Controller implements Machine<ControllerEvent, ControllerEffe
     private void appendFailed(AppendFailed it, List<ControllerEffect> effects) {
         if (state == State.LEADING) {
             abandon("The change could not be written to the metadata log: " + it.reason(), effects);
-            publish(committed.withController(NOBODY), effects);
+            publish(committed.withController(NO_NODE), effects);
             effects.add(new Resign(it.reason()));
         }
     }

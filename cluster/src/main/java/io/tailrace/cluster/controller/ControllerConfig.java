@@ -15,7 +15,8 @@ import org.apache.kafka.common.Uuid;
  * @param clusterId the cluster that the node's data belongs to; becomes the id of a cluster that is yet to be formed
  * @param features what this program supports, by feature name
  * @param incarnationId of this process: another one under this node's id is a second process; empty to skip the check
- * @param internalTopics what the topics of coordinators are meant to be; the controller does not create them, but adds replicas that are missing
+ * @param internalTopics the intended settings of the coordinators' topics; the controller does not create them, but
+ *     adds replicas that are missing
  * @param restored the first records of a cluster that is restored from a backup; else empty
  */
 public record ControllerConfig(
@@ -29,7 +30,7 @@ public record ControllerConfig(
         Scaling scaling,
         List<MetadataRecord> restored) {
 
-    /** For a cluster that begins empty. */
+    /** Creates the settings for a cluster that is not restored from a backup. */
     public ControllerConfig(
             int nodeId,
             String clusterId,
@@ -42,7 +43,7 @@ public record ControllerConfig(
         this(nodeId, clusterId, topics, features, incarnationId, liveness, internalTopics, scaling, List.of());
     }
 
-    /** With the usual rules for moves. */
+    /** Uses the default limits for replica moves. */
     public ControllerConfig(
             int nodeId,
             String clusterId,
@@ -62,12 +63,12 @@ public record ControllerConfig(
                 new Scaling(Scaling.USUAL_DISK_MAX_PERCENT, Scaling.USUAL_SHUTDOWN_WAIT_MS));
     }
 
-    /** With Kafka's own timings, and no check of the incarnation. */
+    /** Uses Kafka's default timeouts, and skips the incarnation check. */
     public ControllerConfig(int nodeId, String clusterId, TopicDefaults topics, Map<String, FeatureLevels> features) {
         this(nodeId, clusterId, topics, features, Optional.empty(), new Liveness(9_000, 4_000, true, 300_000));
     }
 
-    /** Without topics of coordinators to look after. */
+    /** Creates settings without internal topics. */
     public ControllerConfig(
             int nodeId,
             String clusterId,
@@ -78,7 +79,7 @@ public record ControllerConfig(
         this(nodeId, clusterId, topics, features, incarnationId, liveness, List.of());
     }
 
-    /** The same on a node whose process has this incarnation. */
+    /** Returns a copy with this incarnation id. */
     public ControllerConfig with(Uuid incarnation) {
         return new ControllerConfig(
                 nodeId,
@@ -92,7 +93,7 @@ public record ControllerConfig(
                 restored);
     }
 
-    /** The highest level of each feature, as a node reports it to the controller. */
+    /** Returns the highest level of each feature, as a node reports it to the controller. */
     public Map<String, Short> highestLevels() {
         Map<String, Short> highest = new HashMap<>();
         features.forEach((feature, levels) -> highest.put(feature, levels.highest()));
@@ -105,28 +106,31 @@ public record ControllerConfig(
     }
 
     /**
-     * When a node counts as gone, and how often leadership is put in order.
+     * The timeouts for fencing nodes, and the schedule for rebalancing leaders.
      *
      * @param sessionTimeoutMs {@code broker.session.timeout.ms}: a node that is silent for so long is fenced
-     * @param suspicionMs how long a node may be silent once it is suspected: longer than from one heartbeat to the next; at most the session timeout
+     * @param suspicionMs how long a node may be silent once it is suspected: longer than the heartbeat interval, and at
+     *     most the session timeout
      * @param rebalance {@code auto.leader.rebalance.enable}
      * @param rebalanceIntervalMs {@code leader.imbalance.check.interval.seconds}
-     * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is away for so long are replaced; 0 for never
+     * @param replacementMs {@code node.replacement.ms}: the replicas of a node that is away for so long are replaced; 0
+     *     for never
      */
     public record Liveness(
             long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs, long replacementMs) {
 
-        /** Without replacement of nodes. */
+        /** Disables the replacement of nodes. */
         public Liveness(long sessionTimeoutMs, long suspicionMs, boolean rebalance, long rebalanceIntervalMs) {
             this(sessionTimeoutMs, suspicionMs, rebalance, rebalanceIntervalMs, 0);
         }
     }
 
     /**
-     * What holds back nodes that stop, and moves of replicas.
+     * The limits for replica moves and controlled shutdowns.
      *
-     * @param diskMaxPercent {@code replica.move.disk.max.percent}: moves fill the disks of a node up to this part
-     * @param shutdownWaitMs {@code controlled.shutdown.wait.ms}: how long a node that stops waits for partitions that need it
+     * @param diskMaxPercent moves fill a node's disks up to this percentage ({@code replica.move.disk.max.percent})
+     * @param shutdownWaitMs how long a stopping node waits for partitions that need it
+     *     ({@code controlled.shutdown.wait.ms})
      */
     public record Scaling(int diskMaxPercent, long shutdownWaitMs) {
 
@@ -138,7 +142,7 @@ public record ControllerConfig(
     }
 
     /**
-     * For requests that leave it open.
+     * The broker's settings for creating and deleting topics.
      *
      * @param partitions {@code num.partitions}
      * @param replicationFactor {@code default.replication.factor}
@@ -147,9 +151,9 @@ public record ControllerConfig(
     public record TopicDefaults(int partitions, int replicationFactor, boolean deletionAllowed) {}
 
     /**
-     * Levels of one feature.
+     * The supported levels of one feature.
      *
-     * @param initial what a new cluster starts with; 0 leaves the feature off
+     * @param initial the level of a new cluster; 0 leaves the feature off
      */
     public record FeatureLevels(short lowest, short highest, short initial) {}
 }

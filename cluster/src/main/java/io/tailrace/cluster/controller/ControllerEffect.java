@@ -5,12 +5,12 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.LogPosition;
 
-/** What a {@link Controller} wants done. */
+/** An action that a {@link Controller} asks its host to perform. */
 public sealed interface ControllerEffect {
 
     /**
-     * Append one entry to the metadata log. There is never a second one before the first came back as {@link ControllerEvent.Committed} or
-     * {@link ControllerEvent.AppendFailed}.
+     * Append one entry to the metadata log. There is never a second one before the first came back as
+     * {@link ControllerEvent.Committed} or {@link ControllerEvent.AppendFailed}.
      */
     record Append(byte[] entry) implements ControllerEffect {}
 
@@ -22,15 +22,15 @@ public sealed interface ControllerEffect {
     record Reply(long requestId, ControllerReply reply, long version) implements ControllerEffect {}
 
     /**
-     * Let the node see this image.
+     * Publish this image to the rest of the node.
      *
-     * @param position of the last entry that is in it
+     * @param position the last log entry that the image includes
      */
     record Publish(LogPosition position, ClusterImage image) implements ControllerEffect {}
 
     /** Give up leading the log, if it still leads: an append failed, and only another election can settle its outcome. */
     record Resign(String reason) implements ControllerEffect {}
 
-    /** Stop this node: what the log says cannot be, or cannot be read. Nothing follows this effect. */
+    /** Stop this node, because the metadata log is inconsistent or unreadable. This is the last effect. */
     record Fail(String reason) implements ControllerEffect {}
 }

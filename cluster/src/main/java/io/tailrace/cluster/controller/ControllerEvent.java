@@ -5,14 +5,14 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.LogPosition;
 import java.util.Set;
 
-/** What happens to a {@link Controller}. */
+/** An input event of a {@link Controller}. */
 public sealed interface ControllerEvent {
 
     /**
      * A request has arrived.
      *
-     * @param requestId the host's; comes back in the reply
-     * @param seed drawn at random by the host: topic ids are made of it
+     * @param requestId chosen by the host, and returned in the reply
+     * @param seed random bits from the host, from which topic ids are derived
      */
     record Submitted(long requestId, ControllerRequest request, TopicIds.Seed seed) implements ControllerEvent {}
 
@@ -23,13 +23,16 @@ public sealed interface ControllerEvent {
      */
     record LeadershipChanged(long term, int leaderId) implements ControllerEvent {}
 
-    /** These nodes vote in the metadata log; comes before a node asks to stop. */
+    /** The current voters of the metadata log. The host sends this before a node's request to shut down. */
     record VotersKnown(Set<Integer> voters) implements ControllerEvent {}
 
     /** Time has passed; sent every few hundred milliseconds. */
     record Ticked() implements ControllerEvent {}
 
-    /** Membership has lost sight of a node. A hint: it shortens the node's time to show itself, and decides nothing. */
+    /**
+     * The membership service has lost a node. This is only a hint: it shortens the node's session, but does not fence
+     * it.
+     */
     record Suspected(int nodeId) implements ControllerEvent {}
 
     /**
@@ -41,7 +44,7 @@ public sealed interface ControllerEvent {
     /** An entry is committed, on whichever node it was written; in log order, each once. */
     record Committed(LogPosition position, byte[] entry) implements ControllerEvent {}
 
-    /** The log begins with this snapshot, of {@code ImageSnapshot}'s bytes; all before is forgotten. */
+    /** The log starts with this {@code ImageSnapshot}, which replaces all earlier state. */
     record Restored(LogPosition position, byte[] snapshot) implements ControllerEvent {}
 
     /** A {@link ControllerEffect.Append} failed, or its outcome is unknown. */

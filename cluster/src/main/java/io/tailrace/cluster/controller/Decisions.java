@@ -95,14 +95,14 @@ final class Decisions {
         replicas = new ReplicaMoves(config, index, reassignments, moves, loads, stopping);
     }
 
-    /** What was drafted is void: goes back to this image. */
+    /** Discards all state of uncommitted decisions, and returns to this image. */
     void reset(ClusterImage image) {
         names.reset(image.topics().keySet());
         moves.reset();
         replicas.wake();
     }
 
-    /** This node has begun to lead. */
+    /** Called when this node becomes the controller. */
     void begin(ClusterImage image, long nowMs) {
         sessions.begin(image.brokers().values(), nowMs);
         loads.begin(image);
@@ -122,7 +122,7 @@ final class Decisions {
         stopping.voters(nodes);
     }
 
-    /** What time alone brings about. */
+    /** Makes the periodic decisions, such as fencing silent nodes and moving replicas. */
     void tick(long nowMs, Draft draft) {
         moves.keepUp(draft.image());
         heartbeats.tick(nowMs, draft);
@@ -163,8 +163,8 @@ final class Decisions {
                 yield brokers.unregister(it, draft);
             }
             case FenceBroker it -> brokers.fence(it, draft);
-            case BrokerHeartbeat it -> repairing(hear(it, nowMs, draft), draft);
-            case AlterPartition it -> repairing(isrs.decide(it, draft), draft);
+            case BrokerHeartbeat it -> continueMoves(onHeartbeat(it, nowMs, draft), draft);
+            case AlterPartition it -> continueMoves(isrs.decide(it, draft), draft);
             case ReportFailedReplicas it -> failures.decide(it, draft);
             case CreateAcls it -> AccessChanges.create(it, draft);
             case DeleteAcls it -> AccessChanges.delete(it, draft);
@@ -186,20 +186,20 @@ final class Decisions {
         return reply;
     }
 
-    private ControllerReply hear(BrokerHeartbeat request, long nowMs, Draft draft) {
+    private ControllerReply onHeartbeat(BrokerHeartbeat request, long nowMs, Draft draft) {
         ControllerReply reply = heartbeats.decide(request, nowMs, draft);
         if (reply instanceof HeartbeatTaken it && it.outcome().isOk()) {
             features.heard(request.nodeId(), request.features(), draft);
             if (request.load().isPresent()) {
-                return hear(request.nodeId(), request.load().get(), it, nowMs, draft);
+                return onHeartbeat(request.nodeId(), request.load().get(), it, nowMs, draft);
             }
             loads.heardWithoutLoad(request.nodeId());
         }
         return reply;
     }
 
-    /** The node of the heartbeat has reported its load, and hears how moves are going. */
-    private HeartbeatTaken hear(int node, NodeLoad load, HeartbeatTaken reply, long nowMs, Draft draft) {
+    /** Records the load in a heartbeat, and adds the progress of moves to the reply. */
+    private HeartbeatTaken onHeartbeat(int node, NodeLoad load, HeartbeatTaken reply, long nowMs, Draft draft) {
         boolean isKnown = loads.heard(node, load, draft.image());
         return new HeartbeatTaken(
                 reply.outcome(),
@@ -217,8 +217,11 @@ final class Decisions {
         stopping.forget(node);
     }
 
-    /** A node may have come, or a replica caught up. */
-    private ControllerReply repairing(ControllerReply reply, Draft draft) {
+    /**
+     * Continues the replica moves if the request changed anything, because a node may have returned or a replica caught
+     * up.
+     */
+    private ControllerReply continueMoves(ControllerReply reply, Draft draft) {
         if (!draft.units().isEmpty()) {
             internalTopics.proceed(draft);
             replicas.proceed(draft);
@@ -270,7 +273,7 @@ final class Decisions {
         return alteration.changes().stream().anyMatch(change -> change.key().equals(WantedReplicas.KEY));
     }
 
-    /** Whether the request wants to know what would happen, and nothing to happen. */
+    /** Returns true if the request only validates, and must change nothing. */
     static boolean isDryRun(ControllerRequest request) {
         return switch (request) {
             case CreateTopics it -> it.validateOnly();

@@ -12,16 +12,16 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What one request changes, as it is being decided: the records, and the image as it will be once they are committed. Later items of the
- * request are decided against what the earlier ones did.
+ * Collects the records of one request, and the image that results from them. Later items of the request are decided
+ * against that image.
  *
- * <p>Records are kept in units. A unit goes into one log entry, so it happens whole or not at all; different units may end up in different
- * entries.
+ * <p>Records are grouped into units. A unit goes into one log entry, so it is atomic; different units may end up in
+ * different entries.
  */
 public final class Draft {
 
-    /** No unit is longer, in bytes, and no log entry much longer: the log's buffers are made for twice this. */
-    static final int UNIT_BYTES_MAX = 1 << 20;
+    /** The maximum size of a unit. A log entry is only slightly larger, and the log's buffers hold twice this size. */
+    static final int MAX_UNIT_BYTES = 1 << 20;
 
     private final List<byte[]> units = new ArrayList<>();
     private ClusterImage image;
@@ -30,7 +30,7 @@ public final class Draft {
         this.image = image;
     }
 
-    /** With all that was emitted so far. */
+    /** Returns the image with all records emitted so far. */
     public ClusterImage image() {
         return image;
     }
@@ -39,7 +39,7 @@ public final class Draft {
         return units;
     }
 
-    /** Takes a unit, or refuses it for its size. */
+    /** Adds the records as one atomic unit. Returns an error if the unit is too large. */
     public Outcome emit(MetadataRecord... records) {
         return emit(List.of(records));
     }
@@ -49,10 +49,10 @@ public final class Draft {
             return Outcome.ok();
         }
         byte[] unit = join(records.stream().map(MetadataRecordCodec::encode).toList());
-        if (unit.length > UNIT_BYTES_MAX) {
+        if (unit.length > MAX_UNIT_BYTES) {
             return Outcome.refused(
                     Errors.POLICY_VIOLATION,
-                    "The change takes " + unit.length + " bytes of metadata; at most " + UNIT_BYTES_MAX
+                    "The change takes " + unit.length + " bytes of metadata; at most " + MAX_UNIT_BYTES
                             + " can be changed at once.");
         }
         units.add(unit);
@@ -60,7 +60,7 @@ public final class Draft {
         return Outcome.ok();
     }
 
-    /** Takes each record as a unit of its own; only for records of a known small size. */
+    /** Adds each record as a separate unit. Use it only for records that are known to be small. */
     public void emitEach(List<? extends MetadataRecord> records) {
         for (MetadataRecord record : records) {
             units.add(MetadataRecordCodec.encode(record));

@@ -62,10 +62,10 @@ final class Elections {
             return Outcome.ok();
         }
         return unclean
-                ? Outcome.refused(Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE, "No replica is there to lead.")
+                ? Outcome.refused(Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE, "No replica is available to lead.")
                 : Outcome.refused(
                         Errors.PREFERRED_LEADER_NOT_AVAILABLE,
-                        "The preferred leader, node " + partition.replicas().get(0) + ", is not there or not in sync.");
+                        "The preferred leader, node " + partition.replicas().get(0) + ", is offline or not in sync.");
     }
 
     private static List<TopicPartition> all(ClusterImage image) {

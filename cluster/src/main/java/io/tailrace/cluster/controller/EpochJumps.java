@@ -17,8 +17,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Decides RaiseEpochs. */
 final class EpochJumps {
-    /** Leaves room for the elections to come. */
-    private static final int HIGHEST_EPOCH = Integer.MAX_VALUE / 2;
+    /** The highest epoch that a request may set. It leaves room for later elections. */
+    private static final int MAX_EPOCH = Integer.MAX_VALUE / 2;
 
     private EpochJumps() {}
 
@@ -39,7 +39,7 @@ final class EpochJumps {
             if (partition.isEmpty()) {
                 return refused(Errors.UNKNOWN_TOPIC_ID, "There is no such partition: " + floor + ".");
             }
-            if (floor.epoch() > HIGHEST_EPOCH || !seen.add(List.of(floor.topicId(), floor.partition()))) {
+            if (floor.epoch() > MAX_EPOCH || !seen.add(List.of(floor.topicId(), floor.partition()))) {
                 return refused(Errors.INVALID_REQUEST, "The epoch is too high, or named twice: " + floor + ".");
             }
             if (partition.get().leaderEpoch() <= floor.epoch()) {
@@ -51,7 +51,7 @@ final class EpochJumps {
         return new ControllerReply.Done(Outcome.ok());
     }
 
-    /** The partition with the leader epoch that follows {@code epoch}. */
+    /** Returns the partition with the leader epoch that follows {@code epoch}. */
     static PartitionImage above(PartitionImage it, int epoch) {
         return new PartitionImage(
                 it.index(),

@@ -29,14 +29,17 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class FeatureChanges {
 
-    /** What nodes know that do not say: the levels of the releases that did not. */
-    private static final Map<String, Short> KNOWN_TO_ALL =
+    /** The feature levels assumed for older releases, which do not report theirs. */
+    private static final Map<String, Short> BASELINE_LEVELS =
             Map.of("metadata.version", (short) 30, "group.version", (short) 1);
 
     private final int nodeId;
     private final Map<String, FeatureLevels> supported;
 
-    /** By node, as it said last. Not in the log: a new controller hears of it with the next heartbeats. */
+    /**
+     * The feature levels that each node reported last. They are not in the log; a new controller learns them from
+     * heartbeats.
+     */
     private final Map<Integer, Map<String, Short>> known = new HashMap<>();
 
     FeatureChanges(ControllerConfig config) {
@@ -44,22 +47,25 @@ final class FeatureChanges {
         supported = config.features();
     }
 
-    /** This node has begun to lead. */
+    /** Called when this node becomes the controller. */
     void begin() {
         known.clear();
     }
 
-    /** A node says which levels it knows, at most; empty if it is of a release that does not say. */
+    /**
+     * Records the highest levels that a node supports, and lowers the cluster's levels if needed. An empty map means a
+     * release that does not report them.
+     */
     void heard(int node, Map<String, Short> highest, Draft draft) {
-        Map<String, Short> now = highest.isEmpty() ? KNOWN_TO_ALL : highest;
+        Map<String, Short> now = highest.isEmpty() ? BASELINE_LEVELS : highest;
         if (node == nodeId || now.equals(known.put(node, now))) {
             return;
         }
         List<FeatureChanged> lower = new ArrayList<>();
         new TreeMap<>(draft.image().features()).forEach((feature, level) -> {
-            short most = now.getOrDefault(feature, (short) 0);
-            if (supported.containsKey(feature) && most < level) {
-                lower.add(new FeatureChanged(feature, most));
+            short maxLevel = now.getOrDefault(feature, (short) 0);
+            if (supported.containsKey(feature) && maxLevel < level) {
+                lower.add(new FeatureChanged(feature, maxLevel));
             }
         });
         if (!lower.isEmpty()) {
@@ -67,7 +73,7 @@ final class FeatureChanges {
         }
     }
 
-    /** What a new cluster starts with. */
+    /** Returns the feature records of a new cluster. */
     List<FeatureChanged> initial() {
         List<FeatureChanged> records = new ArrayList<>();
         new TreeMap<>(supported).forEach((feature, levels) -> {
@@ -118,13 +124,13 @@ final class FeatureChanges {
         return update.level() > now ? checkNodes(update, image) : Outcome.ok();
     }
 
-    /** Whether every node knows the first level of a feature. */
+    /** Checks that every node supports level 1 of a feature. */
     Outcome checkNodes(String feature, ClusterImage image) {
         return checkNodes(new FeatureUpdate(feature, (short) 1, Downgrade.NOT_ALLOWED), image);
     }
 
     private Outcome checkNodes(FeatureUpdate update, ClusterImage image) {
-        if (update.level() <= KNOWN_TO_ALL.getOrDefault(update.feature(), (short) 0)) {
+        if (update.level() <= BASELINE_LEVELS.getOrDefault(update.feature(), (short) 0)) {
             return Outcome.ok();
         }
         for (int node : new TreeSet<>(image.brokers().keySet())) {
@@ -133,7 +139,7 @@ final class FeatureChanges {
                 continue;
             }
             if (levels == null) {
-                return invalid("Node " + node + " has not said whether it knows level " + update.level() + " of "
+                return invalid("Node " + node + " has not reported whether it supports level " + update.level() + " of "
                         + update.feature() + ". Start it, or take it out of the cluster.");
             }
             if (levels.getOrDefault(update.feature(), (short) 0) < update.level()) {

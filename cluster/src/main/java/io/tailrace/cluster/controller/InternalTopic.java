@@ -11,21 +11,26 @@ import java.util.TreeMap;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * A topic in which coordinators keep their state, as it is meant to be. Compacted, and never compressed by the broker.
+ * The intended settings of a topic in which coordinators store their state. It is compacted, and never compressed by
+ * the broker.
  *
- * @param replicationFactor how many replicas each partition has once there are nodes for them
- * @param minInSync {@code min.insync.replicas}; counts as far as there are replicas, so that a node alone serves at once
+ * @param replicationFactor the number of replicas once there are enough nodes
+ * @param minInSync {@code min.insync.replicas}; capped at the number of replicas, so that a single node can serve at
+ *     once
  */
 public record InternalTopic(String name, int partitions, int replicationFactor, int minInSync, int segmentBytes) {
 
-    /** Two, so that nothing is left to one disk; but one replica of two may be missing. */
+    /**
+     * Returns 2, so that no record depends on one disk. With two replicas it returns 1, so that one of them may be
+     * down.
+     */
     public static int usualMinInSync(int replicationFactor) {
         return replicationFactor == 2 ? 1 : 2;
     }
 
     /**
-     * How to create it now: with as many replicas as there are nodes. Clients are not made to wait for nodes that may never come; the
-     * controller adds replicas when they do.
+     * Returns the request that creates this topic, with no more replicas than there are nodes. So clients do not wait
+     * for nodes that may never join; the controller adds replicas when they do.
      */
     public NewTopic creation(ClusterImage image) {
         Map<String, Optional<String>> configs = new HashMap<>();
@@ -41,7 +46,7 @@ public record InternalTopic(String name, int partitions, int replicationFactor, 
                 configs);
     }
 
-    /** What keeps its records from being lost with one disk. */
+    /** Returns the settings that protect the topic's records against the loss of one disk. */
     Map<String, String> safeguards() {
         return Map.of(
                 TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Gives the topics of coordinators the settings that keep their records safe, if an earlier release did not. A setting with another value stays as it is. {@code
- * ReplicaMoves} adds the replicas that are missing.
+ * Gives the topics of coordinators the settings that keep their records safe, if an earlier release did not. A setting
+ * with another value stays as it is. {@code ReplicaMoves} adds the replicas that are missing.
  */
 final class InternalTopicSafeguards {
 
@@ -24,7 +24,7 @@ final class InternalTopicSafeguards {
         this.moves = moves;
     }
 
-    /** Adds what can be added now; called again when replicas have caught up. */
+    /** Adds the settings that are safe to add now. Called again when replicas have caught up. */
     void proceed(Draft draft) {
         topics.forEach(topic -> add(topic, draft));
     }
@@ -37,7 +37,7 @@ final class InternalTopicSafeguards {
         TopicImage topic = found.get();
         Map<String, String> missing = new TreeMap<>(wanted.safeguards());
         missing.keySet().removeAll(topic.configs().keySet());
-        // Not before it is kept: a partition must not stop taking writes for it.
+        // Wait until every ISR is large enough, or the new minimum would stop writes.
         boolean kept =
                 topic.partitions().stream().allMatch(it -> it.isr().size() >= it.leastInSync(wanted.minInSync()));
         if (!missing.isEmpty() && kept) {

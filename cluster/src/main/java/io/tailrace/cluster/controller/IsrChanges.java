@@ -88,7 +88,7 @@ final class IsrChanges {
         PartitionImage written = after.after(before);
         Outcome outcome = draft.emit(new PartitionChanged(topic.get().id(), written));
         return outcome.isOk() && written.leaderEpoch() != before.leaderEpoch()
-                ? Outcome.refused(Errors.NEW_LEADER_ELECTED, "The ISR was changed, and a reassignment ended by it.")
+                ? Outcome.refused(Errors.NEW_LEADER_ELECTED, "The ISR change completed a reassignment.")
                 : outcome;
     }
 
@@ -127,7 +127,7 @@ final class IsrChanges {
                 return refused(
                         Errors.INELIGIBLE_REPLICA,
                         "Node " + member.nodeId() + " with broker epoch " + member.brokerEpoch()
-                                + " is fenced, leaving, gone, or was started anew.");
+                                + " is fenced, shutting down, unregistered or has restarted.");
             }
         }
         return Optional.empty();

@@ -33,11 +33,11 @@ import java.util.function.IntPredicate;
 final class Leadership {
 
     /**
-     * What counts beside the partition itself.
+     * The inputs of an election, apart from the partition.
      *
-     * @param active whether a node may lead
-     * @param minInSync {@code min.insync.replicas} of the topic
-     * @param uncleanAllowed {@code unclean.leader.election.enable} of the topic
+     * @param active tests whether a node may lead
+     * @param minInSync the topic's {@code min.insync.replicas}
+     * @param uncleanAllowed the topic's {@code unclean.leader.election.enable}
      */
     record Rules(IntPredicate active, int minInSync, boolean uncleanAllowed) {
 
@@ -53,9 +53,9 @@ final class Leadership {
     private Leadership() {}
 
     /**
-     * After {@code node} went; empty if that changes nothing.
+     * Returns the partition after {@code node} has gone offline, or empty if nothing changes.
      *
-     * @param crashed whether its disks may lack what it had confirmed
+     * @param crashed true if its disks may lack records that it had confirmed
      */
     static Optional<PartitionImage> without(PartitionImage before, int node, boolean crashed, Rules rules) {
         boolean trusted =
@@ -72,7 +72,7 @@ final class Leadership {
                         rules.without(node)));
     }
 
-    /** After some node came back: the partition is led again, if it was not and can be. */
+    /** Elects a leader for a leaderless partition after a node has returned. Returns empty if nothing changes. */
     static Optional<PartitionImage> with(PartitionImage before, Rules rules) {
         return before.leader() == PartitionImage.NO_LEADER ? reconsidered(before, rules) : Optional.empty();
     }
@@ -82,7 +82,10 @@ final class Leadership {
         return changed(before, next(before, before.isr(), Set.of(), rules));
     }
 
-    /** Led by its first replica; empty if that one is not active and in sync. Ask only if another leads. */
+    /**
+     * Elects the preferred replica; returns empty unless it is active and in sync. Call this only if another replica
+     * leads.
+     */
     static Optional<PartitionImage> preferred(PartitionImage before, Rules rules) {
         int preferred = before.replicas().get(0);
         return before.isr().contains(preferred) && rules.active().test(preferred)
@@ -96,11 +99,11 @@ final class Leadership {
     }
 
     /**
-     * With another ISR, and all that follows from it: a reassignment that is complete by it, the ELR, the leader. Epochs are as before; see
-     * {@link PartitionImage#after}.
+     * Applies a new ISR and its consequences: completes a reassignment, updates the ELR and elects a leader. The epochs
+     * are unchanged; see {@link PartitionImage#after}.
      *
-     * @param wantedIsr some of the replicas; may be empty
-     * @param crashed nodes that are not to be trusted any more
+     * @param wantedIsr a subset of the replicas; may be empty
+     * @param crashed nodes that may have lost records
      */
     static PartitionImage next(PartitionImage before, List<Integer> wantedIsr, Set<Integer> crashed, Rules rules) {
         List<Integer> wanted = minus(wantedIsr, crashed);
@@ -119,13 +122,13 @@ final class Leadership {
             reserve = List.of();
         }
         if (isr.stream().noneMatch(rules.active()::test)) {
-            int heir = first(replicas, trusted, rules.active());
-            if (heir == PartitionImage.NO_LEADER && rules.uncleanAllowed()) {
-                heir = first(replicas, replicas, rules.active());
-                trusted = heir == PartitionImage.NO_LEADER ? trusted : List.of();
+            int successor = first(replicas, trusted, rules.active());
+            if (successor == PartitionImage.NO_LEADER && rules.uncleanAllowed()) {
+                successor = first(replicas, replicas, rules.active());
+                trusted = successor == PartitionImage.NO_LEADER ? trusted : List.of();
             }
-            if (heir != PartitionImage.NO_LEADER) {
-                isr = List.of(heir);
+            if (successor != PartitionImage.NO_LEADER) {
+                isr = List.of(successor);
             } else if (isr.isEmpty()) {
                 isr = trusted.isEmpty() ? kept(before.isr(), replicas) : List.of(trusted.get(0));
             }
@@ -161,7 +164,10 @@ final class Leadership {
         return after.equals(before) ? Optional.empty() : Optional.of(after.after(before));
     }
 
-    /** The first in order of preference that is eligible and active; {@link PartitionImage#NO_LEADER} if there is none. */
+    /**
+     * Returns the first in order of preference that is eligible and active; {@link PartitionImage#NO_LEADER} if there
+     * is none.
+     */
     private static int first(List<Integer> preference, List<Integer> eligible, IntPredicate active) {
         return preference.stream()
                 .filter(it -> eligible.contains(it) && active.test(it))

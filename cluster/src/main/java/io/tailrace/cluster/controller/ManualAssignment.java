@@ -10,15 +10,15 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Checks replicas that a person chose. */
+/** Validates a replica assignment that a client has specified. */
 final class ManualAssignment {
 
     private ManualAssignment() {}
 
     /**
-     * What is wrong with the replicas of one partition, if anything; always INVALID_REPLICA_ASSIGNMENT.
+     * Returns INVALID_REPLICA_ASSIGNMENT with the reason if the replicas of one partition are invalid.
      *
-     * @param replicationFactor how many there must be; empty if any number will do
+     * @param replicationFactor the required number of replicas; empty for any
      */
     static Optional<Outcome> defect(List<Integer> replicas, Optional<Integer> replicationFactor, ClusterImage image) {
         if (replicas.isEmpty()) {

@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Decides what follows from heartbeats, and from their absence.
+ * Fences, unfences and shuts down nodes, based on their heartbeats.
  *
  * <pre>
  * node is    | silent for a session | heartbeat            | wants to be fenced | wants to shut down
@@ -27,7 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * An active node that wants to shut down stays active while a partition needs it ({@link StoppingNodes}).
  *
- * The controller's own node is never silent: what would say so runs on it.
+ * The controller's own node never times out, because the check runs on that node.
  */
 final class NodeHeartbeats {
 
@@ -82,7 +82,7 @@ final class NodeHeartbeats {
         return new HeartbeatTaken(Outcome.ok(), caughtUp, fenced, shouldShutDown);
     }
 
-    /** Whether the node may stop. */
+    /** Advances a node's controlled shutdown. Returns true if it may stop now. */
     private boolean leave(BrokerImage broker, long nowMs, Draft draft) {
         boolean alone =
                 draft.image().brokers().values().stream().noneMatch(it -> it.active() && it.id() != broker.id());
@@ -152,7 +152,7 @@ final class NodeHeartbeats {
 
     private static void mustFit(Outcome outcome) {
         if (!outcome.isOk()) {
-            throw new IllegalStateException("a record of some bytes was refused: " + outcome);
+            throw new IllegalStateException("a small record was rejected: " + outcome);
         }
     }
 }

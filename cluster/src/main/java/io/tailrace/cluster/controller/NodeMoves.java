@@ -13,11 +13,11 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import org.apache.kafka.common.TopicPartition;
 
-/** What becomes of partitions when a node comes or goes, and when leadership is put in order. */
+/** Updates leaders and ISRs when a node starts or stops, and restores preferred leaders. */
 public final class NodeMoves {
 
-    /** So many partitions are put in order at once, as with Kafka: the rest in the next round. */
-    static final int REBALANCED_AT_ONCE = 1_000;
+    /** The maximum number of leaders that one round of rebalancing moves, as in Kafka. */
+    static final int MAX_REBALANCES_PER_ROUND = 1_000;
 
     private final TopicRules topicRules;
     private final ReplicaIndex index;
@@ -27,30 +27,33 @@ public final class NodeMoves {
         this.index = index;
     }
 
-    /** What was drafted is void. */
+    /** Discards the state of uncommitted decisions. */
     void reset() {
         index.clear();
     }
 
-    /** Called now and then, so that all is at hand when a node goes. */
+    /** Updates the replica index. Called periodically, so that little work is left when a node fails. */
     void keepUp(ClusterImage image) {
         if (image.brokers().size() > 1) {
             index.follow(image);
         }
     }
 
-    /** Partitions that would have too few replicas in sync without the node, and have others that may come back into sync; at most so many. */
-    public List<TopicPartition> needing(int node, ClusterImage image, int most) {
-        return needing(node, index.on(node, image), topicRules, image, most);
+    /**
+     * Returns up to {@code max} partitions that would have too few in-sync replicas without this node, and that have
+     * other replicas which may catch up.
+     */
+    public List<TopicPartition> needing(int node, ClusterImage image, int max) {
+        return needing(node, index.on(node, image), topicRules, image, max);
     }
 
-    /** The same for a node that is not the controller, and has no index. */
+    /** Finds the partitions that need this node without an index, for a node that is not the controller. */
     public static List<TopicPartition> needing(int node, ClusterImage image, ConfigPolicy policy, int max) {
         return needing(node, image.topics().values(), new TopicRules(policy), image, max);
     }
 
     private static List<TopicPartition> needing(
-            int node, Collection<TopicImage> topics, TopicRules topicRules, ClusterImage image, int most) {
+            int node, Collection<TopicImage> topics, TopicRules topicRules, ClusterImage image, int max) {
         List<TopicPartition> needing = new ArrayList<>();
         for (TopicImage topic : topics) {
             int minInSync = topicRules.of(topic, image).minInSync();
@@ -60,7 +63,7 @@ public final class NodeMoves {
                         && it.isr().size()
                                 < it.replicas().size() - it.addingReplicas().size()) {
                     needing.add(new TopicPartition(topic.name(), it.index()));
-                    if (needing.size() == most) {
+                    if (needing.size() == max) {
                         return needing;
                     }
                 }
@@ -69,7 +72,11 @@ public final class NodeMoves {
         return needing;
     }
 
-    /** @param crashed whether the node's disks may lack what it had confirmed */
+    /**
+     * Removes a node from ISRs and leaderships.
+     *
+     * @param crashed true if its disks may lack records that it had confirmed
+     */
     void departed(int node, boolean crashed, Draft draft) {
         change(
                 index.on(node, draft.image()),
@@ -83,9 +90,10 @@ public final class NodeMoves {
     }
 
     /**
-     * The rules of trust have changed: an ELR that the ISR is now large enough without must go, before anything is committed without it.
+     * Clears the ELR where the ISR is large enough after a change of {@code min.insync.replicas}. This must happen
+     * before records are committed without the ELR's members.
      *
-     * @param topics the topics that these rules apply to
+     * @param topics the topics that the change affects
      */
     void rulesChanged(Collection<TopicImage> topics, Draft draft) {
         change(
@@ -95,12 +103,12 @@ public final class NodeMoves {
                         partition.elr().isEmpty() ? Optional.empty() : Leadership.reconsidered(partition, rules));
     }
 
-    /** Preferred replicas lead again, as far as they can. */
+    /** Moves leadership back to the preferred replicas that are in sync. */
     public void rebalance(Draft draft) {
         change(
-                index.misled(draft.image()),
+                index.notPreferred(draft.image()),
                 draft,
-                REBALANCED_AT_ONCE,
+                MAX_REBALANCES_PER_ROUND,
                 (partition, rules) -> switch (partition.leader()) {
                     case PartitionImage.NO_LEADER -> Leadership.with(partition, rules);
                     default ->
@@ -120,14 +128,14 @@ public final class NodeMoves {
     private void change(
             Collection<TopicImage> topics,
             Draft draft,
-            int most,
+            int max,
             BiFunction<PartitionImage, Leadership.Rules, Optional<PartitionImage>> change) {
         ClusterImage image = draft.image();
         List<PartitionChanged> changes = new ArrayList<>();
         for (TopicImage topic : topics) {
             Leadership.Rules rules = topicRules.of(topic, image);
             for (PartitionImage partition : topic.partitions()) {
-                if (changes.size() < most) {
+                if (changes.size() < max) {
                     change.apply(partition, rules)
                             .ifPresent(changed -> changes.add(new PartitionChanged(topic.id(), changed)));
                 }

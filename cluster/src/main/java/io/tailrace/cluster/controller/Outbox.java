@@ -11,10 +11,13 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What the controller has decided and the log has not committed: units of records and the answers that wait for them, in order. */
+/**
+ * The ordered queue of decisions that the log has not committed yet: units of records, and the replies that wait for
+ * them.
+ */
 final class Outbox {
 
-    /** An entry is closed once it has this many bytes; so it is at most this and one unit long. */
+    /** An entry is closed once it reaches this size, so it exceeds it by at most one unit. */
     static final int ENTRY_BYTES = 256 << 10;
 
     /** The reply to a request, sent once all earlier decisions are committed. */
@@ -22,7 +25,7 @@ final class Outbox {
 
     private final Deque<Object> waiting = new ArrayDeque<>();
     private final List<Answer> covered = new ArrayList<>();
-    private byte @Nullable [] underWay;
+    private byte @Nullable [] inFlight;
     private long bytes;
 
     void add(List<byte[]> units) {
@@ -36,28 +39,28 @@ final class Outbox {
         waiting.add(answer);
     }
 
-    /** Of the units that wait; what is under way is not counted. */
+    /** Returns the size of the queued units, without the entry in flight. */
     long bytes() {
         return bytes;
     }
 
-    /** Whether no entry is with the log. */
+    /** Returns true if no entry is in flight. */
     boolean isIdle() {
-        return underWay == null;
+        return inFlight == null;
     }
 
-    boolean isUnderWay(byte[] entry) {
-        return Arrays.equals(underWay, entry);
+    boolean isInFlight(byte[] entry) {
+        return Arrays.equals(inFlight, entry);
     }
 
-    /** Takes out the answers that nothing stands in front of. Only when idle. */
+    /** Removes and returns the replies at the head of the queue, which wait for no record. Call it only when idle. */
     List<Answer> answersInFront() {
         List<Answer> answers = new ArrayList<>();
         takeAnswers(answers);
         return answers;
     }
 
-    /** Makes the next entry of what waits, if anything does. Only when idle. */
+    /** Combines the queued units into the next log entry, if there are any. Call it only when idle. */
     Optional<byte[]> nextEntry() {
         List<byte[]> units = new ArrayList<>();
         int length = 0;
@@ -68,19 +71,19 @@ final class Outbox {
             takeAnswers(covered);
         }
         bytes -= length;
-        underWay = units.isEmpty() ? null : MetadataRecordCodec.entry(units);
-        return Optional.ofNullable(underWay);
+        inFlight = units.isEmpty() ? null : MetadataRecordCodec.entry(units);
+        return Optional.ofNullable(inFlight);
     }
 
-    /** The entry under way is committed: the answers that waited for it. */
+    /** Marks the entry in flight as committed, and returns the replies that waited for it. */
     List<Answer> settled() {
         List<Answer> answers = List.copyOf(covered);
         covered.clear();
-        underWay = null;
+        inFlight = null;
         return answers;
     }
 
-    /** Drops everything. All answers that were waiting, in order. */
+    /** Empties the outbox, and returns all waiting replies in order. */
     List<Answer> clear() {
         List<Answer> answers = new ArrayList<>(settled());
         for (Object item : waiting) {

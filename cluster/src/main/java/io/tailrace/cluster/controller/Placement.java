@@ -18,14 +18,15 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Chooses the nodes of new partitions. Pure: the same nodes, topic and partitions give the same choice.
+ * Chooses the nodes for new partitions. Deterministic: equal nodes, topic and partitions give equal results.
  *
- * <p>Each replica goes to the node with the fewest of this topic, in a rack that the partition is not in yet if there is one. So nodes differ by at most one
- * leader and, unless racks prevent it, two replicas of the topic. Among equals, the order is that of a ring in which neighbours are in different racks. It begins
- * elsewhere for each topic, so that small topics do not pile up on the first node. The followers of a node's partitions are spread, so the loss of a node loads
- * all others alike.
+ * <p>Each replica goes to the node with the fewest replicas of this topic, in a rack that the partition does not use
+ * yet if there is one. So nodes differ by at most one leader and, unless racks prevent it, two replicas of the topic.
+ * Ties follow a ring in which neighbours are in different racks. Each topic starts at another position, so that small
+ * topics do not pile up on the first node. The followers of a node's partitions are spread, so that its failure loads
+ * all others equally.
  *
- * <p>Nodes that are fenced or leaving are used last, and never lead. How full a node is is not looked at.
+ * <p>Fenced or leaving nodes are used last, and never lead. Disk usage is ignored.
  */
 public final class Placement {
 
@@ -43,21 +44,21 @@ public final class Placement {
                 interleaved(brokers.stream().filter(it -> !it.active()).toList()));
     }
 
-    /** How many nodes there are to place on. */
+    /** Returns the number of nodes that can hold replicas. */
     int nodeCount() {
         return usable.size() + fenced.size();
     }
 
-    /** Whether any node may lead. */
+    /** Returns true if any node may lead. */
     boolean hasLeaders() {
         return !usable.isEmpty();
     }
 
     /**
-     * The replicas of partitions that a topic gets, the leader of each first.
+     * Returns the replicas of each new partition, leader first. Requires {@link #hasLeaders}.
      *
-     * @param before partitions that the topic has already
-     * @param replicationFactor at most {@link #nodeCount}, with {@link #hasLeaders}
+     * @param before the topic's existing partitions
+     * @param replicationFactor at most {@link #nodeCount}
      */
     public List<List<Integer>> replicas(Uuid topicId, List<PartitionImage> before, int count, int replicationFactor) {
         long bits = topicId.getMostSignificantBits() ^ topicId.getLeastSignificantBits();
@@ -69,7 +70,7 @@ public final class Placement {
             leaders.add(partition.replicas().getFirst());
             partition.replicas().forEach(replicas::add);
         }
-        // All leaders first: followers even out what these leave uneven.
+        // Place all leaders first, so that the followers can even out the remainder.
         List<List<Integer>> placed = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             int leader = leaders.take(List.of(), Set.of());
@@ -78,7 +79,7 @@ public final class Placement {
         }
         for (int i = 0; i < count; i++) {
             if ((before.size() + i) % usable.size() == 0) {
-                replicas.next++; // or a node's partitions would have the same followers each time round
+                replicas.next++; // otherwise a leader would get the same followers in each round
             }
             List<Integer> chosen = placed.get(i);
             Set<String> taken = new HashSet<>(Set.of(replicas.rack(chosen.getFirst())));
@@ -92,7 +93,7 @@ public final class Placement {
         return placed;
     }
 
-    /** A node that does not say where it is counts as being with all others that do not say. */
+    /** Returns the node's rack. All nodes without one count as one rack. */
     private static String rack(BrokerImage broker) {
         return broker.rack().orElse("");
     }
@@ -111,7 +112,7 @@ public final class Placement {
         return new TreeMap<>(rounds).values().stream().flatMap(List::stream).toList();
     }
 
-    /** How many replicas, or leaders, of one topic each of some nodes has. */
+    /** Counts the replicas, or the leaders, of one topic on each node. */
     private static final class Shares {
 
         private final List<BrokerImage> nodes;
@@ -119,12 +120,12 @@ public final class Placement {
         private final int[] counts;
         private final int racks;
 
-        /** The least that any node has, and how many nodes have so few. */
-        private int least;
+        /** The minimum count, and the number of nodes that have it. */
+        private int minCount;
 
-        private int withLeast;
+        private int nodesWithMinCount;
 
-        /** The place in the ring that comes first among equals. */
+        /** The position in the ring that wins a tie. */
         private int next;
 
         Shares(List<BrokerImage> nodes, int next) {
@@ -133,16 +134,16 @@ public final class Placement {
             nodes.forEach(it -> places.put(it.id(), places.size()));
             counts = new int[nodes.size()];
             racks = (int) nodes.stream().map(Placement::rack).distinct().count();
-            withLeast = counts.length;
+            nodesWithMinCount = counts.length;
         }
 
-        /** Counts one more; nothing for a node that is not one of these. */
+        /** Increments a node's count. Ignores unknown nodes. */
         void add(int node) {
             Integer place = places.get(node);
-            if (place != null && counts[place]++ == least && --withLeast == 0) {
-                least++;
-                withLeast =
-                        (int) Arrays.stream(counts).filter(it -> it == least).count();
+            if (place != null && counts[place]++ == minCount && --nodesWithMinCount == 0) {
+                minCount++;
+                nodesWithMinCount =
+                        (int) Arrays.stream(counts).filter(it -> it == minCount).count();
             }
         }
 
@@ -151,15 +152,15 @@ public final class Placement {
         }
 
         /**
-         * The node with the least, which then has one more.
+         * Picks the node with the lowest count, and increments it.
          *
-         * @param beside nodes that are left out; there are others
-         * @param taken racks that are avoided while there is another one
+         * @param beside nodes to exclude; at least one other node must exist
+         * @param taken racks to avoid while there is another one
          */
         int take(List<Integer> beside, Set<String> taken) {
             int best = -1;
             boolean avoids = taken.size() < racks;
-            for (int i = 0; i < counts.length && (best < 0 || counts[best] > least); i++) {
+            for (int i = 0; i < counts.length && (best < 0 || counts[best] > minCount); i++) {
                 int place = (next + i) % counts.length;
                 if ((best < 0 || counts[place] < counts[best]) && isFree(nodes.get(place), beside, avoids, taken)) {
                     best = place;

@@ -26,12 +26,13 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Decides AlterPartitionReassignments and answers ListPartitionReassignments (KIP-455).
  *
- * <p>While a reassignment is under way the replicas are the target followed by those that will go; it is over when the whole target is in the
- * ISR, at once if it is already. Cancelling goes back to the replicas before: at once, as with Kafka, unless fewer than {@code
- * min.insync.replicas} of them are known to have what was committed; then those that it added stay until all of those before are in sync.
+ * <p>During a reassignment the replica list is the target, followed by the replicas being removed. It completes as soon
+ * as the whole target is in the ISR. A cancellation restores the original replicas at once, as in Kafka, unless fewer
+ * than {@code min.insync.replicas} of them are known to have all committed records. Then the added replicas stay until
+ * all original ones are in sync.
  *
- * <p>A reassignment that replaces a running one drops only ineligible replicas at once, because committed records may be on a
- * replica that the first one added. Such a replica is listed both as added and as being removed.
+ * <p>A reassignment that replaces a running one drops only ineligible replicas at once, because committed records may
+ * be on a replica that the first one added. Such a replica is listed both as added and as being removed.
  */
 public final class ReassignmentChanges {
 
@@ -89,7 +90,10 @@ public final class ReassignmentChanges {
                 : draft.emit(new PartitionChanged(topic.get().id(), settled.after(before)));
     }
 
-    /** On the way to {@code target}: the replicas that will go stand last. Nothing to add and nothing to remove: there. */
+    /**
+     * Starts a move to {@code target}. The replicas to remove come last. If none must be added or removed, the move is
+     * already complete.
+     */
     private static PartitionImage moved(PartitionImage before, List<Integer> target) {
         List<Integer> original = original(before);
         List<Integer> leaving = minus(before.replicas(), target).stream()
@@ -101,7 +105,7 @@ public final class ReassignmentChanges {
         return before.withReplicas(during, minus(during, original), leaving);
     }
 
-    /** Back to the replicas before, at once if what was committed is on enough of them; else as a move there. */
+    /** Restores the original replicas: at once if enough of them have all committed records, otherwise by a move. */
     private static PartitionImage cancelled(PartitionImage before, int minInSync) {
         List<Integer> original = original(before);
         long trusted = original.stream()
@@ -133,7 +137,10 @@ public final class ReassignmentChanges {
                 || !partition.removingReplicas().isEmpty();
     }
 
-    /** @param hidden partitions that are not in the list of all: Kafka's tool begins no reassignment while that list has any */
+    /**
+     * @param hidden partitions to omit from a full listing, because Kafka's tool starts no reassignment while that
+     *     listing is not empty
+     */
     static ControllerReply list(ListReassignments request, ClusterImage image, Set<TopicPartition> hidden) {
         List<OngoingReassignment> ongoing = new ArrayList<>();
         if (request.partitions().isPresent()) {

@@ -15,15 +15,15 @@ import java.util.Optional;
 /**
  * Handles replicas that failed on a live node: they are no longer eligible, and another replica leads.
  *
- * <p>A replica with a failed disk stops leading even if no other can take over; the partition then waits. A partly corrupt one
- * leads until there is a successor, because most of its records are still readable.
+ * <p>A replica with a failed disk stops leading even if no other can take over; the partition then waits. A partly
+ * corrupt one leads until there is a successor, because most of its records are still readable.
  *
- * <p><b>The leader epoch grows with every report</b>, even if the leader stays and the replica was not eligible. The node deletes
- * the corrupt log and copies it again, within one registration. A delayed fetch from before would report records that it no
- * longer has; the new epoch fences that fetch.
+ * <p><b>The leader epoch grows with every report</b>, even if the leader stays and the replica was not eligible. The
+ * node deletes the corrupt log and copies it again, within one registration. A delayed fetch from before would report
+ * records that it no longer has; the new epoch fences that fetch.
  *
- * <p>The metadata does not say which replicas failed. One that is elected after all, since it was the last that was trusted and its node is
- * active, is reported again by its node.
+ * <p>The metadata does not say which replicas failed. If a failed replica is elected because it was the last eligible
+ * one, its node reports it again.
  */
 final class ReplicaFailures {
 

@@ -18,16 +18,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which topics have replicas on which node: when a node comes or goes, the controller looks at what that node has, and not at all there is.
+ * An index from each node to the topics with replicas on it. When a node starts or stops, the controller visits only
+ * these topics.
  *
- * <p>Made of an image at first; from then on it follows by what differs. A bit for each node and topic: 300 nodes and
- * 100,000 topics take 4 MB.
+ * <p>It is built from one image and then updated incrementally. It takes one bit for each node and topic: 4 MB for 300
+ * nodes and 100,000 topics.
  */
 public final class ReplicaIndex {
 
     private ClusterImage seen = ClusterImage.empty("");
 
-    /** By topic name. A number that a deleted topic had is given out again. */
+    /** The index number of each topic name. The numbers of deleted topics are reused. */
     private final Map<String, Integer> numbers = new HashMap<>();
 
     private final List<String> names = new ArrayList<>();
@@ -36,16 +37,16 @@ public final class ReplicaIndex {
     /** By node id: the numbers of the topics that have a replica there. */
     private final Map<Integer, BitSet> topics = new HashMap<>();
 
-    /** By node id: replicas that stay there once all reassignments are over. */
+    /** The number of replicas on each node once all reassignments have ended. */
     private final Map<Integer, Integer> staying = new HashMap<>();
 
     /** By node id: partitions that a reassignment adds there, and that have not caught up yet. */
     private final Map<Integer, Set<TopicPartition>> copying = new HashMap<>();
 
-    /** By topic number: partitions that another replica than the preferred one leads, or none. */
-    private final Map<Integer, Integer> misled = new HashMap<>();
+    /** By topic number: how many partitions are not led by their preferred replica. */
+    private final Map<Integer, Integer> notPreferred = new HashMap<>();
 
-    /** Forgets everything: this node does not lead, and an old image would take memory for nothing. */
+    /** Clears the index, so that a node that is not the controller retains no old image. */
     void clear() {
         seen = ClusterImage.empty("");
         numbers.clear();
@@ -54,30 +55,30 @@ public final class ReplicaIndex {
         topics.clear();
         staying.clear();
         copying.clear();
-        misled.clear();
+        notPreferred.clear();
     }
 
-    /** How many numbers topics have: {@link #topic} takes those below it. */
+    /** Returns the exclusive upper bound of the numbers that {@link #topic} accepts. */
     public int size() {
         return names.size();
     }
 
-    /** The topic of a number; empty if the number is free. */
+    /** Returns the topic of a number; empty if the number is free. */
     public Optional<TopicImage> topic(int number, ClusterImage image) {
         return used.get(number) ? image.topic(names.get(number)) : Optional.empty();
     }
 
-    /** Replicas that a node has once all reassignments are over. */
+    /** Returns the number of replicas that a node has once all reassignments have ended. */
     public int staying(int node) {
         return staying.getOrDefault(node, 0);
     }
 
-    /** Partitions that a node copies for a reassignment. */
+    /** Returns the partitions that a node copies for a reassignment. */
     public Set<TopicPartition> copying(int node) {
         return copying.getOrDefault(node, Set.of());
     }
 
-    /** The topics of an image that have a replica on a node, always in the same order. */
+    /** Returns the topics of an image that have a replica on a node, always in the same order. */
     public List<TopicImage> on(int node, ClusterImage image) {
         follow(image);
         List<TopicImage> found = new ArrayList<>();
@@ -86,16 +87,19 @@ public final class ReplicaIndex {
         return found;
     }
 
-    /** The topics of an image with a partition that its preferred replica does not lead, always in the same order. */
-    List<TopicImage> misled(ClusterImage image) {
+    /**
+     * Returns the topics of an image with a partition that its preferred replica does not lead, always in the same
+     * order.
+     */
+    List<TopicImage> notPreferred(ClusterImage image) {
         follow(image);
-        return misled.keySet().stream()
+        return notPreferred.keySet().stream()
                 .sorted()
                 .flatMap(number -> image.topic(names.get(number)).stream())
                 .toList();
     }
 
-    /** Takes in what changed since the last image; all there is, the first time. */
+    /** Applies the changes since the last image. The first call indexes all topics. */
     public void follow(ClusterImage image) {
         image.topicsSince(seen).forEach(this::follow);
         seen = image;
@@ -110,7 +114,7 @@ public final class ReplicaIndex {
         } else if (before != null) {
             int number = Objects.requireNonNull(numbers.remove(before.name()));
             before.partitions().forEach(it -> count(before.name(), it, -1));
-            misled.remove(number);
+            notPreferred.remove(number);
             used.clear(number);
             topics.values().forEach(there -> there.clear(number));
         }
@@ -132,9 +136,9 @@ public final class ReplicaIndex {
         List<Integer> replicas = now == null ? List.of() : now.replicas();
         count(topic.name(), before, -1);
         count(topic.name(), now, 1);
-        int change = isMisled(now) - isMisled(before);
-        if (change != 0 && misled.merge(number, change, Integer::sum) == 0) {
-            misled.remove(number);
+        int change = notPreferredCount(now) - notPreferredCount(before);
+        if (change != 0 && notPreferred.merge(number, change, Integer::sum) == 0) {
+            notPreferred.remove(number);
         }
         for (int node : replicas) {
             if (!old.contains(node)) {
@@ -148,7 +152,10 @@ public final class ReplicaIndex {
         }
     }
 
-    /** Searches from a partition on: a node is emptied in the order of partitions, so its next replica is near. */
+    /**
+     * Starts the search at {@code from}, because a node is drained in partition order and its next replica is usually
+     * close.
+     */
     private static boolean hasReplica(TopicImage topic, int node, int from) {
         List<PartitionImage> partitions = topic.partitions();
         for (int i = 0; i < partitions.size(); i++) {
@@ -159,7 +166,7 @@ public final class ReplicaIndex {
         return false;
     }
 
-    private static int isMisled(@Nullable PartitionImage partition) {
+    private static int notPreferredCount(@Nullable PartitionImage partition) {
         return partition == null || partition.leader() == partition.replicas().getFirst() ? 0 : 1;
     }
 

@@ -27,25 +27,34 @@ public final class Sessions {
         }
     }
 
-    /** Nodes show themselves to a new controller as soon as they hear of it; those of earlier releases, within a second. */
-    private static final long FIRST_WORD_MS = 2_000;
+    /**
+     * The time that a suspected node has for its first heartbeat to a new controller. Nodes send it at once, and
+     * earlier releases within a second.
+     */
+    private static final long FIRST_HEARTBEAT_TIMEOUT_MS = 2_000;
 
-    /** Heartbeats may wait behind what makes a node suspected. */
-    private static final long BEHIND_MS = 500;
+    /** The minimum grace after a suspicion, because a heartbeat may be queued behind the event that caused it. */
+    private static final long SUSPICION_GRACE_MS = 500;
 
     private final Liveness liveness;
     private final Map<Integer, Session> sessions = new HashMap<>();
 
-    /** When a node was last suspected: also before this node leads, for it may be the old leader's death that brought both about. */
+    /**
+     * When each node was last suspected. Also recorded before this node leads, because the old controller's death may
+     * cause both the suspicion and the election.
+     */
     private final Map<Integer, Long> suspectedMs = new HashMap<>();
 
     /** Nodes that were reported as ended and have sent no heartbeat since. */
     private final Set<Integer> ended = new HashSet<>();
 
-    /** Nodes that sent a heartbeat after that, without a restart. */
-    private final Set<Integer> walled = new HashSet<>();
+    /**
+     * Nodes that sent a heartbeat after they were reported as ended, without a restart. A firewall probably blocks
+     * their ports.
+     */
+    private final Set<Integer> firewalled = new HashSet<>();
 
-    /** Registered when this node began to lead, and not heard of since. */
+    /** Nodes that were registered when this node became the controller, and have sent no heartbeat since. */
     private final Set<Integer> unheard = new HashSet<>();
 
     private long checkedMs;
@@ -54,13 +63,13 @@ public final class Sessions {
         this.liveness = liveness;
     }
 
-    /** This node has begun to lead. */
+    /** Starts a session for every node when this node becomes the controller. */
     void begin(Iterable<BrokerImage> brokers, long nowMs) {
         sessions.clear();
         checkedMs = nowMs;
         Map<Integer, Long> suspected = Map.copyOf(suspectedMs);
         ended.clear();
-        walled.clear();
+        firewalled.clear();
         brokers.forEach(broker -> heard(broker.id(), -1, nowMs));
         unheard.clear();
         unheard.addAll(sessions.keySet());
@@ -71,13 +80,17 @@ public final class Sessions {
         });
     }
 
-    /** @param imageVersion that the node has applied; -1 if it did not say */
+    /**
+     * Renews a node's session.
+     *
+     * @param imageVersion the version that the node has applied, or -1 if unknown
+     */
     void heard(int node, long imageVersion, long nowMs) {
         Session before = sessions.get(node);
         unheard.remove(node);
         suspectedMs.remove(node);
         if (ended.remove(node)) {
-            walled.add(node);
+            firewalled.add(node);
         }
         sessions.put(
                 node,
@@ -88,20 +101,20 @@ public final class Sessions {
                         before == null ? OptionalLong.empty() : before.leavingVersion()));
     }
 
-    /** The node was registered: what was known of an earlier start is void. */
+    /** Starts a new session, and forgets the state of the node's earlier process. */
     void registered(int node, long nowMs) {
         sessions.remove(node);
         ended.remove(node);
-        walled.remove(node);
+        firewalled.remove(node);
         heard(node, -1, nowMs);
     }
 
-    /** Whether the node has said anything since this node leads. */
+    /** Returns true if the node has contacted this controller since it took over. */
     boolean wasHeard(int node) {
         return !unheard.contains(node);
     }
 
-    /** How long the node has been silent, as far as this controller knows. */
+    /** Returns how long the node has been silent, as far as this controller knows. */
     public long awayMs(int node, long nowMs) {
         Session it = sessions.get(node);
         return it == null ? 0 : nowMs - it.heardMs();
@@ -113,17 +126,18 @@ public final class Sessions {
 
     void suspect(int node, long nowMs) {
         suspectedMs.put(node, nowMs);
-        long silenceMs = wasHeard(node) ? liveness.suspicionMs() : Math.min(FIRST_WORD_MS, liveness.suspicionMs());
-        long behindMs = Math.min(BEHIND_MS, liveness.suspicionMs() / 4);
-        sessions.computeIfPresent(node, (id, it) -> it.until(Math.max(it.heardMs() + silenceMs, nowMs + behindMs)));
+        long silenceMs =
+                wasHeard(node) ? liveness.suspicionMs() : Math.min(FIRST_HEARTBEAT_TIMEOUT_MS, liveness.suspicionMs());
+        long graceMs = Math.min(SUSPICION_GRACE_MS, liveness.suspicionMs() / 4);
+        sessions.computeIfPresent(node, (id, it) -> it.until(Math.max(it.heardMs() + silenceMs, nowMs + graceMs)));
     }
 
     /**
-     * The node's process has ended, says its machine. One that is heard of after that lives behind a wall: from then on only its silence counts, or it
-     * would be fenced and unfenced without end.
+     * Ends the session of a node whose machine refuses connections. If the node still sends heartbeats, it is behind a
+     * firewall. Further reports are then ignored, or it would be fenced and unfenced endlessly.
      */
     void ended(int node, long nowMs) {
-        if (walled.contains(node)) {
+        if (firewalled.contains(node)) {
             return;
         }
         suspectedMs.put(node, nowMs);
@@ -131,7 +145,10 @@ public final class Sessions {
         sessions.computeIfPresent(node, (id, it) -> it.until(nowMs));
     }
 
-    /** The version from which on the node leads nothing that another could lead; {@code candidate} when first asked. */
+    /**
+     * Returns the image version in which a leaving node has handed over its leaderships. The first call records
+     * {@code candidate}.
+     */
     long leavingVersion(int node, long candidate) {
         Session it = sessions.get(node);
         if (it == null || it.leavingVersion().isPresent()) {
@@ -141,13 +158,16 @@ public final class Sessions {
         return candidate;
     }
 
-    /** Whether the node is known to have applied the image. */
+    /** Returns true if the node is known to have applied the image. */
     boolean hasApplied(int node, long version) {
         Session it = sessions.get(node);
         return it != null && it.imageVersion() >= version;
     }
 
-    /** Nodes that have been silent for too long, lowest first. A node leaves the list with a heartbeat or when it is fenced. */
+    /**
+     * Returns the nodes that have been silent for too long, lowest first. A node leaves the list with a heartbeat or
+     * when it is fenced.
+     */
     List<Integer> silent(long nowMs) {
         long pausedMs = nowMs - checkedMs;
         checkedMs = nowMs;

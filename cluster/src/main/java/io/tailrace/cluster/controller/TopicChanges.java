@@ -119,7 +119,7 @@ final class TopicChanges {
                     added + " partitions are to be added, but replicas were assigned for "
                             + more.assignments().get().size() + ".");
         }
-        if ((long) added * factor > TopicCreation.REPLICAS_PER_REQUEST_MAX) {
+        if ((long) added * factor > TopicCreation.MAX_REPLICAS_PER_REQUEST) {
             return TopicCreation.tooMany();
         }
         Assignment assignment = more.assignments().isPresent()

@@ -29,14 +29,20 @@ import org.apache.kafka.common.protocol.Errors;
 /** Decides CreateTopics. */
 final class TopicCreation {
 
-    /** Replicas that one request may create: far above what is asked for in earnest, low enough to be decided within a second. */
-    static final int REPLICAS_PER_REQUEST_MAX = 250_000;
+    /**
+     * The maximum number of replicas that one request may create. It is far above realistic requests, and can still be
+     * decided within a second.
+     */
+    static final int MAX_REPLICAS_PER_REQUEST = 250_000;
 
     private final ControllerConfig config;
     private final ConfigChecks checks;
     private final TopicNames names;
 
-    /** The nodes of the last topic, and their order: it takes as long to make as there are nodes. */
+    /**
+     * Caches the placement for the last seen brokers and settings, because building it is linear in the number of
+     * nodes.
+     */
     private Map<Integer, BrokerImage> nodes = Map.of();
 
     private Map<String, Map<String, String>> settings = Map.of();
@@ -56,7 +62,7 @@ final class TopicCreation {
         for (NewTopic topic : request.topics()) {
             CreatedTopic result = duplicates.contains(topic.name())
                     ? refused(topic, Errors.INVALID_REQUEST, "The topic is named more than once in the request.")
-                    : create(topic, ids, REPLICAS_PER_REQUEST_MAX - replicas, draft);
+                    : create(topic, ids, MAX_REPLICAS_PER_REQUEST - replicas, draft);
             if (result.outcome().isOk()) {
                 replicas += result.partitions() * result.replicationFactor();
                 names.add(topic.name());
@@ -121,8 +127,8 @@ final class TopicCreation {
             return Optional.of(Outcome.refused(Errors.INVALID_TOPIC_EXCEPTION, defect.get()));
         }
         if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
-            return Optional.of(
-                    Outcome.refused(Errors.INVALID_REQUEST, name + " is the cluster's own; it cannot be created."));
+            return Optional.of(Outcome.refused(
+                    Errors.INVALID_REQUEST, name + " is reserved for the cluster and cannot be created."));
         }
         if (image.topics().containsKey(name)) {
             return Optional.of(Outcome.refused(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists."));
@@ -165,17 +171,20 @@ final class TopicCreation {
         return place(image, id, List.of(), count, factor);
     }
 
-    /** As many replicas as there are nodes for, while there are few: the controller adds the others when nodes join. */
+    /**
+     * Caps the default replication factor at the number of nodes. The controller adds the other replicas when nodes
+     * join.
+     */
     private int defaultFactor(ClusterImage image) {
         return (int) Math.max(1, Math.min(config.topics().replicationFactor(), ScalingNodes.placeable(image)));
     }
 
     /**
-     * New partitions, placed by the controller.
+     * Places new partitions.
      *
-     * @param before partitions that the topic has already
+     * @param before the topic's existing partitions
      */
-    @SuppressWarnings("ReferenceEquality") // images share what did not change
+    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
     Assignment place(ClusterImage image, Uuid topicId, List<PartitionImage> before, int count, int factor) {
         if (image.brokers() != nodes || image.brokerConfigs() != settings) {
             nodes = image.brokers();
@@ -216,7 +225,7 @@ final class TopicCreation {
         return choose(image, 0, lists, lists.get(0).size());
     }
 
-    /** Partitions numbered from {@code first}, on the nodes that were asked for. */
+    /** Creates partitions with the requested replicas, numbered from {@code first}. */
     static Assignment choose(ClusterImage image, int first, List<List<Integer>> lists, int factor) {
         List<PartitionImage> partitions = new ArrayList<>(lists.size());
         for (List<Integer> replicas : lists) {
@@ -235,7 +244,7 @@ final class TopicCreation {
         return new Assignment(Outcome.ok(), partitions);
     }
 
-    /** In sync are those that are there; the first of them leads. */
+    /** Creates a partition whose active replicas are in sync, with the first of them as leader. */
     private static PartitionImage created(int index, List<Integer> replicas, ClusterImage image) {
         List<Integer> present = replicas.stream()
                 .filter(node -> BrokerChanges.isActive(node, image))
@@ -249,7 +258,7 @@ final class TopicCreation {
     static Outcome tooMany() {
         return Outcome.refused(
                 Errors.POLICY_VIOLATION,
-                "More than " + REPLICAS_PER_REQUEST_MAX + " replicas in one request; split it.");
+                "More than " + MAX_REPLICAS_PER_REQUEST + " replicas in one request; split it.");
     }
 
     private static Set<String> duplicates(List<NewTopic> topics) {
@@ -269,7 +278,7 @@ final class TopicCreation {
                 it.name(), it.outcome(), Uuid.ZERO_UUID, it.partitions(), it.replicationFactor(), it.configs());
     }
 
-    /** Partitions, or why there are none. */
+    /** The new partitions, or the error that prevents them. */
     record Assignment(Outcome outcome, List<PartitionImage> partitions) {
         static Assignment refused(Outcome outcome) {
             return new Assignment(outcome, List.of());

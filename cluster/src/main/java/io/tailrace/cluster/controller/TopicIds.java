@@ -4,10 +4,10 @@ package io.tailrace.cluster.controller;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Topic ids from one seed, so that the machine that hands them out draws nothing at random itself.
+ * Derives topic ids from a seed, so that the controller needs no source of randomness.
  *
- * <p>Each id is two outputs of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014), one for each half of the seed, shaped as a version 4 UUID:
- * ids of one seed never repeat, and those of two random seeds collide as rarely as random ids do.
+ * <p>Each id is two outputs of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014), one for each half of the seed, shaped
+ * as a version 4 UUID: ids of one seed never repeat, and those of two random seeds collide as rarely as random ids do.
  */
 public final class TopicIds {
 
@@ -28,7 +28,10 @@ public final class TopicIds {
         low = seed.low();
     }
 
-    /** Another id; none that Kafka reserves, and none whose text starts with a dash, which tools take for an option. */
+    /**
+     * Returns the next id. Skips Kafka's reserved ids, and ids that start with a dash, which tools would parse as an
+     * option.
+     */
     public Uuid next() {
         while (true) {
             high += GOLDEN;

@@ -10,10 +10,10 @@ import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Which topic names may be used. Kafka lets a metric's name stand for a topic's, in which {@code .} becomes {@code _}; so of two names that
- * differ in nothing but these, only one can exist.
+ * Validates topic names. Kafka replaces {@code .} with {@code _} in metric names, so two names that differ only in
+ * these characters cannot both exist.
  *
- * <p>Keeps the names in use that have such a character, so that a check need not walk through all topics.
+ * <p>Indexes the names with such a character, so that a check need not scan all topics.
  */
 final class TopicNames {
 
@@ -41,7 +41,7 @@ final class TopicNames {
         }
     }
 
-    /** Another name in use that this one cannot stand beside. */
+    /** Returns an existing name that collides with this one. */
     Optional<String> collision(String name) {
         TreeSet<String> names = Topic.hasCollisionChars(name) ? colliding.get(Topic.unifyCollisionChars(name)) : null;
         return names == null
@@ -49,7 +49,10 @@ final class TopicNames {
                 : names.stream().filter(other -> !other.equals(name)).findFirst();
     }
 
-    /** What is wrong with the name itself: its length, a character, {@code .} or {@code ..}. */
+    /**
+     * Returns the reason why a name is invalid: its length, an illegal character, or that it is {@code .} or
+     * {@code ..}.
+     */
     static Optional<String> defect(String name) {
         try {
             Topic.validate(name);

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.config.TopicConfig;
 
-/** What topic configuration says of leadership: the topic's own, else the cluster's dynamic default, else this node's. */
+/**
+ * Looks up a topic's election settings: its own override, else the cluster's dynamic default, else this node's default.
+ */
 final class TopicRules {
 
     private final ConfigPolicy policy;
@@ -18,7 +20,7 @@ final class TopicRules {
         this.policy = policy;
     }
 
-    /** For the partitions of one topic, with every active node allowed to lead. */
+    /** Returns the election rules of a topic. Every active node may lead. */
     Leadership.Rules of(TopicImage topic, ClusterImage image) {
         return new Leadership.Rules(
                 node -> BrokerChanges.isActive(node, image),

@@ -97,7 +97,7 @@ class InternalTopicsTest {
         tick();
         int rounds = 0;
         while (!ongoing().isEmpty()) {
-            assertThat(ongoing()).hasSizeLessThanOrEqualTo(ScalingNodes.COPIES_AT_ONCE);
+            assertThat(ongoing()).hasSizeLessThanOrEqualTo(ScalingNodes.MAX_CONCURRENT_COPIES);
             assertThatWritesCount();
             caughtUp(ongoing().getFirst());
             rounds++;

@@ -43,7 +43,7 @@ class ReplicaIndexTest {
                                 .filter(topic -> topic.partitions().stream()
                                         .anyMatch(it -> it.replicas().contains(node)))
                                 .toList());
-                assertThat(index.misled(shown))
+                assertThat(index.notPreferred(shown))
                         .as("step %d", step)
                         .containsExactlyInAnyOrderElementsOf(shown.topics().values().stream()
                                 .filter(topic -> topic.partitions().stream()

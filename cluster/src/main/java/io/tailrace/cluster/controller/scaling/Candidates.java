@@ -16,10 +16,10 @@ import java.util.function.IntPredicate;
  */
 final class Candidates {
 
-    /** A joining node chooses among so many partitions. */
+    /** The number of partitions among which a joining node chooses. */
     private static final int WINDOW_SIZE = 50;
 
-    /** The replicas on a node that are, or are not, the preferred leader. */
+    /** The replicas on one node, split by whether they are the preferred leader. */
     private record Source(int node, boolean leads) {}
 
     private record Route(Source source, int taker) {}
@@ -30,7 +30,7 @@ final class Candidates {
     private final Map<Source, List<Integer>> partitions = new HashMap<>();
     private final Map<Route, Window> windows = new HashMap<>();
 
-    /** By two nodes: how many partitions have a replica on both. */
+    /** For each pair of nodes, the number of partitions with a replica on both. */
     private final Map<Integer, Map<Integer, Integer>> shared = new HashMap<>();
 
     /** @param targets by partition: its replicas; the caller changes them and calls {@link #count} before and after */

@@ -20,21 +20,21 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Moves leaders away from nodes that receive much more from producers than others. Another replica that is in sync
- * leads, and is preferred from then on: nothing is copied.
+ * Moves leaders away from nodes that receive much more producer traffic than others. Another in-sync replica becomes
+ * the leader and the preferred replica, so no data is copied.
  *
- * <p>A partition that has moved stays for an hour, as far as this controller knows. Topics of coordinators stay: their
- * groups would have to find them again.
+ * <p>This controller does not move a partition again for an hour. Coordinator topics are never moved, because their
+ * groups would have to find the new coordinator.
  */
 public final class HotLeaders {
 
-    /** A node may receive so much more than the average. */
-    private static final double MOST_ABOVE_AVERAGE = 0.1;
+    /** The fraction by which a node's traffic may exceed the average. */
+    private static final double MAX_EXCESS_RATIO = 0.1;
 
-    /** Less than this above the average is not worth a move. */
-    private static final long LEAST_BYTES_PER_SECOND = 1 << 20;
+    /** A smaller excess over the average is not worth a move. */
+    private static final long MIN_EXCESS_BYTES_PER_SECOND = 1 << 20;
 
-    private static final int MOVES_AT_ONCE = 10;
+    private static final int MAX_MOVES_PER_ROUND = 10;
 
     static final long REST_MS = 3_600_000;
 
@@ -81,11 +81,11 @@ public final class HotLeaders {
         }
         double average =
                 received.values().stream().mapToLong(it -> it).average().orElse(0);
-        double most = average + Math.max(LEAST_BYTES_PER_SECOND, average * MOST_ABOVE_AVERAGE);
+        double maxBytesPerSecond = average + Math.max(MIN_EXCESS_BYTES_PER_SECOND, average * MAX_EXCESS_RATIO);
         Set<Integer> done = new HashSet<>();
-        for (int moves = 0; moves < MOVES_AT_ONCE; ) {
+        for (int moves = 0; moves < MAX_MOVES_PER_ROUND; ) {
             Optional<Integer> hottest = received.keySet().stream()
-                    .filter(node -> !done.contains(node) && received.getOrDefault(node, 0L) > most)
+                    .filter(node -> !done.contains(node) && received.getOrDefault(node, 0L) > maxBytesPerSecond)
                     .max(Comparator.comparing(node -> received.getOrDefault(node, 0L)));
             if (hottest.isEmpty()) {
                 return;

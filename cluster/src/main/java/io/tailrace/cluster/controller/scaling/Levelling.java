@@ -16,7 +16,8 @@ import java.util.function.IntUnaryOperator;
 /**
  * Passes items, such as replicas or leaderships, between nodes until their counts are as equal as the choices of the items allow.
  *
- * <p>The fullest node may have no item that can go to the emptiest one. It then passes one to a third node, which passes another one on.
+ * <p>The fullest node may have no item that can go to the emptiest one. It then passes one to a third node, which
+ * passes another one on.
  *
  * @param <T> the items
  */
@@ -35,8 +36,8 @@ final class Levelling<T> {
     private final Mover<T> mover;
 
     /**
-     * @param count of a node, with the items that cannot move
-     * @param choices the nodes that an item may move to
+     * @param count returns a node's number of items, including those that cannot move
+     * @param choices returns the nodes that an item may move to
      */
     Levelling(IntUnaryOperator count, Function<T, List<Integer>> choices, Mover<T> mover) {
         this.count = count;
@@ -49,7 +50,10 @@ final class Levelling<T> {
         itemsOf(node).add(item);
     }
 
-    /** Ends, because each chain of moves brings two counts closer and leaves all others as they are. */
+    /**
+     * Moves items until the counts are level. It terminates, because each chain of moves brings two counts closer and
+     * leaves all others unchanged.
+     */
     void level() {
         while (relieveOne()) {
             continue;
@@ -57,7 +61,7 @@ final class Levelling<T> {
     }
 
     private boolean relieveOne() {
-        // A node that a fuller one has reached in vain leads to no emptier node.
+        // Skip the nodes that a failed search from a fuller node has visited: they lead to no emptier node.
         Set<Integer> seen = new HashSet<>();
         List<Integer> fullestFirst = items.keySet().stream()
                 .sorted(Comparator.comparingInt(node -> -count.applyAsInt(node)))

@@ -18,19 +18,19 @@ import org.apache.kafka.common.protocol.Errors;
 /** Measures how much of the moves of replicas is left, and estimates how long it takes. */
 public final class MoveMeter {
 
-    private static final long LOOK_MS = 5_000;
+    private static final long SAMPLE_INTERVAL_MS = 5_000;
 
-    /** The rate is that of the last two minutes. */
+    /** The number of samples for the rate. They cover the last two minutes. */
     private static final int SAMPLES = 24;
 
-    /** Stands for the time that a replica takes besides its bytes. */
+    /** The fixed cost of moving one replica, expressed in bytes. */
     private static final long BYTES_PER_REPLICA = 100_000;
 
-    /** @param bytes to copy for these replicas */
-    record Ahead(long replicas, long bytes) {
+    /** The remaining work: a number of replicas, and the bytes to copy for them. */
+    record Remaining(long replicas, long bytes) {
 
-        Ahead plus(Ahead other) {
-            return new Ahead(replicas + other.replicas, bytes + other.bytes);
+        Remaining plus(Remaining other) {
+            return new Remaining(replicas + other.replicas, bytes + other.bytes);
         }
 
         private long work() {
@@ -44,28 +44,28 @@ public final class MoveMeter {
     private final NodeLoads loads;
     private final Deque<Sample> samples = new ArrayDeque<>();
     private Optional<MoveProgress> progress = Optional.empty();
-    private long lookedMs = Long.MIN_VALUE / 2;
+    private long sampledMs = Long.MIN_VALUE / 2;
 
     public MoveMeter(ReplicaIndex index, NodeLoads loads) {
         this.index = index;
         this.loads = loads;
     }
 
-    /** Empty while no replica has to move. */
+    /** Returns the last computed progress, or empty if no replica has to move. */
     public Optional<MoveProgress> progress() {
         return progress;
     }
 
-    /** Looks how much is left, every few seconds. */
+    /** Recomputes the progress, at most every few seconds. */
     public void look(long nowMs, ClusterImage image, boolean blocked, int slowCopies) {
-        if (nowMs - lookedMs < LOOK_MS) {
+        if (nowMs - sampledMs < SAMPLE_INTERVAL_MS) {
             return;
         }
-        lookedMs = nowMs;
+        sampledMs = nowMs;
         index.follow(image);
         ScalingNodes nodes = new ScalingNodes(image, index, loads, Set.of());
-        Ahead leaving = leaving(nodes, image);
-        Ahead all = leaving.plus(copying(image)).plus(joining(nodes, image));
+        Remaining leaving = leaving(nodes, image);
+        Remaining all = leaving.plus(copying(image)).plus(joining(nodes, image));
         if (all.replicas() == 0) {
             samples.clear();
             progress = Optional.empty();
@@ -78,7 +78,7 @@ public final class MoveMeter {
 
     private long secondsLeft(long nowMs, long work) {
         if (!samples.isEmpty() && work > samples.getLast().work()) {
-            samples.clear(); // more has to move than before
+            samples.clear(); // new moves invalidate the rate
         }
         samples.add(new Sample(nowMs, work));
         if (samples.size() > SAMPLES) {
@@ -90,8 +90,8 @@ public final class MoveMeter {
     }
 
     /**
-     * Why the leaving nodes of an image cannot be emptied: the others lack space for their data. Empty if nothing is in
-     * the way.
+     * Returns an error if the other nodes lack space for the data of the leaving nodes, or have not reported their
+     * sizes yet.
      */
     public Optional<Outcome> shortage(ClusterImage image) {
         if (loads.areIncomplete(image)) {
@@ -113,8 +113,8 @@ public final class MoveMeter {
                                 + loads.diskMaxPercent() + " % (replica.move.disk.max.percent)."));
     }
 
-    /** Replicas of leaving and lost nodes that other nodes can take. */
-    private Ahead leaving(ScalingNodes nodes, ClusterImage image) {
+    /** Counts the replicas on leaving and lost nodes that other nodes can take. */
+    private Remaining leaving(ScalingNodes nodes, ClusterImage image) {
         long replicas = 0;
         long bytes = 0;
         Set<Integer> gone = nodes.gone();
@@ -135,22 +135,25 @@ public final class MoveMeter {
                 }
             }
         }
-        return new Ahead(replicas, bytes);
+        return new Remaining(replicas, bytes);
     }
 
-    /** Replicas that are being copied. */
-    private Ahead copying(ClusterImage image) {
-        Ahead sum = new Ahead(0, 0);
+    /** Counts the replicas that are being copied. */
+    private Remaining copying(ClusterImage image) {
+        Remaining sum = new Remaining(0, 0);
         for (int node : image.brokers().keySet()) {
-            sum = sum.plus(new Ahead(index.copying(node).size(), loads.missing(node, image)));
+            sum = sum.plus(new Remaining(index.copying(node).size(), loads.missing(node, image)));
         }
         return sum;
     }
 
-    /** What nodes that join lack to their share, with replicas of average size. */
-    private Ahead joining(ScalingNodes nodes, ClusterImage image) {
+    /**
+     * Estimates the replicas and bytes that joining nodes still need for their share, assuming replicas of average
+     * size.
+     */
+    private Remaining joining(ScalingNodes nodes, ClusterImage image) {
         if (nodes.joining().isEmpty()) {
-            return new Ahead(0, 0);
+            return new Remaining(0, 0);
         }
         long replicas = 0;
         long bytes = 0;
@@ -163,6 +166,6 @@ public final class MoveMeter {
         long missing = nodes.joining().stream()
                 .mapToLong(it -> Math.max(0, share - index.staying(it)))
                 .sum();
-        return new Ahead(missing, replicas == 0 ? 0 : (long) (missing * (double) bytes / replicas));
+        return new Remaining(missing, replicas == 0 ? 0 : (long) (missing * (double) bytes / replicas));
     }
 }

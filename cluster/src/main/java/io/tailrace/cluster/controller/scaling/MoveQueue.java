@@ -22,7 +22,9 @@ import org.apache.kafka.common.Uuid;
  */
 final class MoveQueue {
 
-    /** @param before the partition as it was planned */
+    /**
+     * @param before the partition's state when the move was planned
+     */
     record Move(PartitionImage before, List<Integer> target) {
 
         private List<Integer> added() {
@@ -40,7 +42,7 @@ final class MoveQueue {
 
     private final Uuid topicId;
 
-    /** By the first node that a move adds. */
+    /** The moves, keyed by the first node that each one adds. */
     private final Map<Integer, Deque<Move>> moves = new TreeMap<>();
 
     MoveQueue(Uuid topicId, List<Move> planned) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeLoads {
 
-    /** By partition number. */
+    /** The sizes and produce rates of one topic, indexed by partition. */
     private record Sizes(long[] bytes, long[] bytesInPerSecond) {}
 
     private final ReplicaIndex index;
@@ -40,8 +40,8 @@ public final class NodeLoads {
     private final Set<Integer> unheard = new HashSet<>();
 
     /**
-     * By node: the first look that includes the partitions of unknown size that it has begun to lead; 0 until its next
-     * report.
+     * By node: the first measurement ({@link NodeLoad#looks}) that includes the partitions that it has newly begun to
+     * lead; 0 until its next report.
      */
     private final Map<Integer, Long> awaitedLooks = new HashMap<>();
 
@@ -49,12 +49,14 @@ public final class NodeLoads {
     private final Set<Uuid> busy = new HashSet<>();
 
     /**
-     * By node: partitions that moved there, and from which look on the node's report has them; 0 while they are copied.
-     * Many small ones may arrive between two reports.
+     * By node: the partitions that moved there, each with the first measurement that includes it, or 0 while it is
+     * copied. Many small ones may arrive between two reports.
      */
     private final Map<Integer, Map<TopicPartition, Long>> arrivals = new HashMap<>();
 
-    /** @param diskMaxPercent moves fill a disk up to this part of what logs use or may use */
+    /**
+     * @param diskMaxPercent moves fill a node up to this percentage of its used plus free space
+     */
     public NodeLoads(ReplicaIndex index, int diskMaxPercent) {
         this.index = index;
         this.diskMaxPercent = diskMaxPercent;
@@ -64,7 +66,10 @@ public final class NodeLoads {
         return diskMaxPercent;
     }
 
-    /** This node has begun to lead, and knows nothing yet. It plans no move until each active node has sent a heartbeat. */
+    /**
+     * Resets all state when this node becomes the controller. No move is planned until each active node has sent a
+     * heartbeat.
+     */
     public void begin(ClusterImage image) {
         nodes.clear();
         asked.clear();
@@ -110,19 +115,19 @@ public final class NodeLoads {
         unheard.remove(node);
         NodeLoad before = nodes.put(node, load);
         boolean hasRestarted = before != null && load.looks() < before.looks();
-        // The next look may have begun before the leaders changed.
+        // Skip one measurement, which may have started before the leaders changed.
         awaitedLooks.replace(node, 0L, load.looks() + 2);
         if (hasRestarted || load.looks() >= awaitedLooks.getOrDefault(node, 0L)) {
             awaitedLooks.remove(node);
         }
         if (before == null && image.brokers().size() > 1) {
             index.follow(image);
-            index.copying(node).forEach(it -> sent(node, it)); // begun by the controller before this one
+            index.copying(node).forEach(it -> sent(node, it)); // moves that the previous controller started
         }
         Map<TopicPartition, Long> arrived = arrivals.get(node);
         if (arrived != null) {
             arrived.values().removeIf(look -> look > 0 && look <= load.looks());
-            // The next look may have begun before the copy was complete.
+            // Skip one measurement, which may have started before the copy was complete.
             arrived.replaceAll((partition, look) ->
                     look > 0 || index.copying(node).contains(partition) ? look : Long.valueOf(load.looks() + 2));
         }
@@ -155,8 +160,8 @@ public final class NodeLoads {
     }
 
     /**
-     * Whether an active node has not reported everything yet: no move is planned before. If such a node goes away, the
-     * new leaders of its partitions have to report their sizes.
+     * Returns true if an active node has not reported everything yet: no move is planned before. If such a node goes
+     * away, the new leaders of its partitions have to report their sizes.
      */
     boolean areAwaited(ClusterImage image) {
         if (unheard.removeIf(node -> !isActive(node, image))) {
@@ -167,7 +172,7 @@ public final class NodeLoads {
                 || areIncomplete(image);
     }
 
-    /** Whether an active node is in the middle of a report. */
+    /** Returns true if an active node is in the middle of a report. */
     boolean areIncomplete(ClusterImage image) {
         return asked.stream().anyMatch(node -> isActive(node, image))
                 || nodes.entrySet().stream()
@@ -179,46 +184,46 @@ public final class NodeLoads {
         return broker != null && broker.active();
     }
 
-    /** What the node has reported last; null if nothing. */
+    /** Returns the node's last report, or null. */
     @Nullable
     NodeLoad of(int node) {
         return nodes.get(node);
     }
 
-    /** As large as the partition is on its leader. */
+    /** Returns the size of a partition on its leader, or 0 if it is unknown. */
     long bytes(Uuid topic, int partition) {
         Sizes sizes = topics.get(topic);
         return sizes == null || partition >= sizes.bytes().length ? 0 : sizes.bytes()[partition];
     }
 
-    /** What producers write to the partition. */
+    /** Returns the partition's produce rate. */
     long bytesInPerSecond(Uuid topic, int partition) {
         Sizes sizes = topics.get(topic);
         return sizes == null || partition >= sizes.bytesInPerSecond().length ? 0 : sizes.bytesInPerSecond()[partition];
     }
 
-    /** Topics that producers write to, or wrote to. */
+    /** Returns the topics that producers write to, or wrote to. */
     Set<Uuid> busy() {
         return busy;
     }
 
     /**
-     * What moves may still put on the node's disks, once it has copied all that is on its way; negative if the disks
-     * are too full already.
+     * Returns the bytes that moves may still put on a node after its running copies. Negative if its disks are already
+     * too full.
      */
     long room(int node, ClusterImage image) {
         NodeLoad load = nodes.get(node);
         if (load == null) {
             return Long.MAX_VALUE;
         }
-        double most = (load.usedBytes() + (double) load.freeBytes()) * diskMaxPercent / 100;
+        double maxBytes = (load.usedBytes() + (double) load.freeBytes()) * diskMaxPercent / 100;
         Set<TopicPartition> arrived =
                 new HashSet<>(arrivals.getOrDefault(node, Map.of()).keySet());
         arrived.removeAll(index.copying(node));
-        return (long) most - load.usedBytes() - missing(node, image) - missing(List.of(), arrived, image);
+        return (long) maxBytes - load.usedBytes() - missing(node, image) - missing(List.of(), arrived, image);
     }
 
-    /** What a node lacks of the partitions that it copies. */
+    /** Returns the bytes that a node still has to copy for its running moves. */
     long missing(int node, ClusterImage image) {
         NodeLoad load = nodes.get(node);
         return missing(load == null ? List.of() : load.copying(), index.copying(node), image);

@@ -30,16 +30,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves replicas when the cluster grows or shrinks: a node that joins receives its share, one that leaves loses all it has, one that is lost is replaced, and
- * partitions get the number of replicas that is wanted for them.
+ * Moves replicas when the cluster grows or shrinks: a node that joins receives its share, one that leaves loses all it
+ * has, one that is lost is replaced, and partitions get the number of replicas that is wanted for them.
  *
- * <p>The controller goes through all topics, a few thousand partitions in each step, and plans each by itself ({@link TopicMoves}). A node copies
- * {@link ScalingNodes#COPIES_AT_ONCE} replicas at a time; the next step begins when one of them has caught up. Topics of coordinators move last. No plan is stored: a new
- * controller begins again with what the image says. After a pass in which nothing moved, the controller rests until a node or a setting changes.
+ * <p>The controller goes through all topics, a few thousand partitions in each step, and plans each by itself
+ * ({@link TopicMoves}). A node copies {@link ScalingNodes#MAX_CONCURRENT_COPIES} replicas at a time; the next step begins when
+ * one of them has caught up. Topics of coordinators move last. No plan is stored: a new controller begins again from
+ * the image. After a pass in which nothing moved, the controller stays idle until a node or a setting changes.
  */
 public final class ReplicaMoves {
 
-    private static final int PARTITIONS_IN_A_STEP = 5_000;
+    private static final int PARTITIONS_PER_STEP = 5_000;
 
     private final ReplicaIndex index;
     private final ReassignmentChanges reassignments;
@@ -55,16 +56,16 @@ public final class ReplicaMoves {
     private Map<Integer, BrokerImage> brokers = Map.of();
     private Map<String, Map<String, String>> settings = Map.of();
 
-    /** The next topic, by its number in the index; those of coordinators come after all numbers. */
+    /** The index number of the next topic to plan. Coordinator topics come after all indexed ones. */
     private int next;
 
-    /** What is left of the plan for that topic. */
+    /** The remaining planned moves of the current topic. */
     private @Nullable MoveQueue queue;
 
     private boolean quiet = true;
     private boolean resting;
 
-    /** In this pass and in the last one: whether a replica found no space. */
+    /** True if a replica found no disk space in this pass; {@link #wasBlocked} covers the previous pass. */
     private boolean blocked;
 
     private boolean wasBlocked;
@@ -86,19 +87,20 @@ public final class ReplicaMoves {
         config.internalTopics().forEach(it -> internalTopics.put(it.name(), it));
     }
 
-    /** Partitions that this controller has begun to move by itself. */
+    /** Returns the partitions that this controller has begun to move by itself. */
     public Set<TopicPartition> own() {
         return own;
     }
 
-    /** Whether replicas have to move and no node has space for them. */
+    /** Returns true if replicas have to move and no node has space for them. */
     public boolean isBlocked() {
         return blocked || wasBlocked;
     }
 
     /**
-     * An operator has moved replicas: nodes that join receive no more by themselves, and a topic keeps the number of replicas that the operator chose. A request
-     * that only cancels, or that was rejected, changes neither.
+     * Stops automatic moves from undoing an operator's reassignment. Joining nodes receive no more replicas, and the
+     * topics keep the number of replicas that the operator chose. A cancellation or a rejected request has no such
+     * effect.
      */
     public void leaveToOperator(AlterReassignments request, ControllerReply reply, Draft draft) {
         Set<TopicPartition> moved = reply instanceof ReassignmentsAltered altered
@@ -131,7 +133,10 @@ public final class ReplicaMoves {
         draft.emitEach(changes);
     }
 
-    /** New partitions are placed: if few nodes stay, some may be on nodes that leave. */
+    /**
+     * Called before new partitions are placed. If few nodes stay, some replicas may land on leaving nodes and must move
+     * again.
+     */
     public void placing(ClusterImage image) {
         if (image.brokers().keySet().stream()
                 .anyMatch(node -> !ScalingNodes.isStaying(node, image) && !ScalingNodes.isStateless(node, image))) {
@@ -139,7 +144,7 @@ public final class ReplicaMoves {
         }
     }
 
-    /** Looks at all topics again: a setting has changed, or what was drafted is void. */
+    /** Starts a new pass over all topics, after a setting has changed or uncommitted decisions were discarded. */
     public void wake() {
         next = 0;
         queue = null;
@@ -148,8 +153,8 @@ public final class ReplicaMoves {
         blocked = false;
     }
 
-    /** Begins what can be moved now. */
-    public @SuppressWarnings("ReferenceEquality") // images share what did not change
+    /** Starts the moves that can begin now. */
+    public @SuppressWarnings("ReferenceEquality") // images share unchanged objects
     void proceed(Draft draft) {
         ClusterImage image = draft.image();
         if (image.brokers().size() < 2) {
@@ -166,7 +171,7 @@ public final class ReplicaMoves {
         index.follow(image);
         ScalingNodes nodes = new ScalingNodes(image, index, loads, stopping.nodes());
         int end = index.size() + internalTopics.size();
-        for (int left = PARTITIONS_IN_A_STEP; left > 0 && next < end; next++) {
+        for (int left = PARTITIONS_PER_STEP; left > 0 && next < end; next++) {
             TopicImage topic = nextTopic(draft.image()).orElse(null);
             if (topic != null) {
                 left -= topic.partitions().size();
@@ -205,7 +210,7 @@ public final class ReplicaMoves {
                 ? WantedReplicas.of(topic.configs(), defaultFactor)
                 : WantedReplicas.atLeast(internal.replicationFactor());
         TopicMoves plan = new TopicMoves(topic, nodes);
-        plan.replace(wanted.least(), wanted.most());
+        plan.replace(wanted.min(), wanted.max());
         plan.fill();
         if (nodes.isChanging() || !plan.moves().isEmpty()) {
             plan.spreadLeaders();
@@ -219,7 +224,7 @@ public final class ReplicaMoves {
         return new MoveQueue(topic.id(), moves);
     }
 
-    /** The topic gets as many replicas again as it has now, once there are nodes for them. */
+    /** Stores the topic's current replica count, so that it is restored once there are enough nodes. */
     private static void remember(TopicImage topic, Draft draft) {
         int replicas = topic.partitions().stream()
                 .mapToInt(it -> it.replicas().size() - it.removingReplicas().size())

@@ -25,7 +25,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class ScalingNodes {
 
-    /** The setting of a node. A node without it keeps what it has. */
+    /** The broker setting with a node's scaling state. A node without it keeps its replicas. */
     public static final String KEY = "node.scaling";
 
     /** The setting of a node, or of all nodes: how fast a node copies replicas that move to it, in bytes per second; 0 for no limit. */
@@ -43,14 +43,14 @@ public final class ScalingNodes {
     /** Set for a node that keeps no replicas and may disappear at any time. The controller sets it when such a node registers. */
     public static final String STATELESS = "node.stateless";
 
-    /** Among the features that a node registers with: level 0 for a stateless node; others do not name it. */
+    /** The feature that a stateless node registers with level 0. Other nodes omit it. */
     public static final String STORAGE = "node.storage";
 
-    /** Set for all nodes: no replica moves by itself. */
+    /** The cluster-wide value that pauses all automatic moves. */
     static final String PAUSED = "paused";
 
-    /** Replicas that one node copies at the same time. */
-    public static final int COPIES_AT_ONCE = 10;
+    /** The maximum number of replicas that one node copies at a time. */
+    public static final int MAX_CONCURRENT_COPIES = 10;
 
     private final Set<Integer> takers = new LinkedHashSet<>();
     private final List<Integer> joining = new ArrayList<>();
@@ -59,7 +59,10 @@ public final class ScalingNodes {
     private final Set<Integer> lost = new HashSet<>();
     private final Map<Integer, Integer> replicas = new HashMap<>();
 
-    /** By node, once a plan has asked: how many copies it may still begin, and the space for them. */
+    /**
+     * By node, computed on demand: the number of copies that it may still start. {@link #roomBytes} has the space for
+     * them.
+     */
     private final Map<Integer, Integer> room = new HashMap<>();
 
     private final Map<Integer, Long> roomBytes = new HashMap<>();
@@ -79,7 +82,7 @@ public final class ScalingNodes {
             boolean active = broker.active() && !stopping.contains(node);
             if (settings.containsKey(STATELESS)) {
                 if (index.staying(node) > 0) {
-                    leaving.add(node); // it kept replicas before
+                    leaving.add(node); // it has replicas from before it became stateless
                 }
                 continue;
             }
@@ -95,22 +98,22 @@ public final class ScalingNodes {
         }
     }
 
-    /** How a node takes part in scaling; empty if it just keeps what it has. */
+    /** Returns a node's scaling state, or an empty string if it has none. */
     static String state(int node, ClusterImage image) {
         return image.configs(ConfigTarget.broker(node)).getOrDefault(KEY, "");
     }
 
-    /** The values that the setting may have for one node, or for all nodes. */
+    /** Returns the values that the setting may have for one node, or for all nodes. */
     public static List<String> states(boolean everyNode) {
         return everyNode ? List.of(PAUSED) : List.of(JOINING, LEAVING, LOST);
     }
 
-    /** Whether an operator has paused all moves. */
+    /** Returns true if an operator has paused all moves. */
     public static boolean arePaused(ClusterImage image) {
         return PAUSED.equals(image.configs(ConfigTarget.brokerDefaults()).get(KEY));
     }
 
-    /** Whether new replicas may be placed on the node. */
+    /** Returns true if new replicas may be placed on the node. */
     public static boolean isStaying(int node, ClusterImage image) {
         String state = state(node, image);
         return !state.equals(LEAVING) && !state.equals(LOST) && !isStateless(node, image);
@@ -121,39 +124,39 @@ public final class ScalingNodes {
         return state(node, image).equals(LEAVING);
     }
 
-    /** Whether the node keeps no replicas. */
+    /** Returns true if the node keeps no replicas. */
     public static boolean isStateless(int node, ClusterImage image) {
         return image.configs(ConfigTarget.broker(node)).containsKey(STATELESS);
     }
 
-    /** How many nodes there are for the replicas of a new partition. */
+    /** Returns the number of nodes that can take the replicas of a new partition. */
     public static long placeable(ClusterImage image) {
         return image.brokers().values().stream()
                 .filter(it -> it.active() && isStaying(it.id(), image))
                 .count();
     }
 
-    /** Active nodes that may take replicas. */
+    /** Returns the active nodes that may take replicas. */
     Set<Integer> takers() {
         return takers;
     }
 
-    /** Nodes that will take replicas when they are back, as after a restart. */
+    /** Returns the nodes that will take replicas when they are back, as after a restart. */
     Set<Integer> away() {
         return away;
     }
 
-    /** Those of the {@link #takers} that receive their share. */
+    /** Returns the {@link #takers} that are joining, and so receive their share of replicas. */
     List<Integer> joining() {
         return joining;
     }
 
-    /** Whether any node joins, leaves or is lost. */
+    /** Returns true if any node joins, leaves or is lost. */
     boolean isChanging() {
         return !joining.isEmpty() || !leaving.isEmpty() || !lost.isEmpty();
     }
 
-    /** Nodes whose replicas have to move: those that leave, and those that are lost. */
+    /** Returns the nodes whose replicas have to move: those that leave, and those that are lost. */
     Set<Integer> gone() {
         Set<Integer> gone = new HashSet<>(leaving);
         gone.addAll(lost);
@@ -168,7 +171,7 @@ public final class ScalingNodes {
         return leaving.contains(node);
     }
 
-    /** Also a node that is not registered any more. */
+    /** Returns true if the node is marked as lost, or is no longer registered. */
     boolean isLost(int node) {
         return lost.contains(node) || !image.brokers().containsKey(node);
     }
@@ -182,31 +185,31 @@ public final class ScalingNodes {
         return replicas.getOrDefault(node, 0);
     }
 
-    /** Whether the node may begin to copy one more replica. */
+    /** Returns true if the node may begin to copy one more replica. */
     boolean hasRoom(int node) {
         return room(node) > 0;
     }
 
     private int room(int node) {
         return room.computeIfAbsent(
-                node, first -> COPIES_AT_ONCE - index.copying(node).size());
+                node, first -> MAX_CONCURRENT_COPIES - index.copying(node).size());
     }
 
     private long roomBytes(int node) {
         return roomBytes.computeIfAbsent(node, first -> loads.room(node, image));
     }
 
-    /** What a new replica of the partition takes. */
+    /** Returns the disk space that a new replica of the partition needs. */
     long bytes(TopicImage topic, int partition) {
         return loads.bytes(topic.id(), partition);
     }
 
-    /** Whether the disks of the node have space for so many bytes more; always for an empty replica. */
+    /** Returns true if the node's disks have room for this many more bytes. An empty replica always fits. */
     boolean fits(int node, long bytes) {
         return bytes == 0 || bytes <= roomBytes(node);
     }
 
-    /** What moves may still put on the disks of all nodes that take replicas. */
+    /** Returns the total bytes that moves may still put on the nodes that take replicas. */
     long freeBytes() {
         long sum = 0;
         for (int node : takers) {
@@ -216,7 +219,10 @@ public final class ScalingNodes {
         return sum;
     }
 
-    /** The node that takes one more replica beside these: in a new rack if there is one, then the one with the lowest load. */
+    /**
+     * Picks a node for one more replica, other than those in {@code beside}. Prefers an unused rack, then the lowest
+     * load.
+     */
     OptionalInt taker(List<Integer> beside, long bytes, Comparator<Integer> byLoad) {
         Set<String> used = racks(beside);
         return takers.stream()
@@ -227,7 +233,7 @@ public final class ScalingNodes {
                 .orElse(OptionalInt.empty());
     }
 
-    /** The racks of some nodes. */
+    /** Returns the racks of some nodes. */
     Set<String> racks(List<Integer> some) {
         return some.stream().map(this::rack).collect(Collectors.toSet());
     }

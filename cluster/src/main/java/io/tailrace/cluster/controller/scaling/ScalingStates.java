@@ -38,8 +38,8 @@ import org.apache.kafka.common.TopicPartition;
  * registers with node.storage=none                   | stateless, until it registers without
  * </pre>
  *
- * A node that restarts keeps its replicas, and receives none. While half of the nodes are away, the fault is probably the network's, and no node is lost.
- * Nodes that were told to leave do not count as away.
+ * A node that restarts keeps its replicas, and receives none. While half of the nodes are away, the fault is probably
+ * the network's, and no node is lost. Nodes that were told to leave do not count as away.
  */
 public final class ScalingStates {
 
@@ -111,7 +111,10 @@ public final class ScalingStates {
         }
     }
 
-    /** Cancels the moves that would take what the node still has, unless a new replica is in sync already: it may be needed. */
+    /**
+     * Cancels the moves away from a lost node that has returned. A move whose new replica is already in sync continues,
+     * because that replica may be needed.
+     */
     private void keepReplicas(int node, Draft draft) {
         List<Reassignment> cancelled = new ArrayList<>();
         for (TopicImage topic : index.on(node, draft.image())) {
@@ -126,7 +129,7 @@ public final class ScalingStates {
         reassignments.alter(new AlterReassignments(cancelled, true), draft);
     }
 
-    /** The node is taken out of the cluster; one with storage may get its id. */
+    /** Clears the stateless mark of an unregistered node, because a node with storage may reuse its id. */
     public static void forget(int node, Draft draft) {
         if (ScalingNodes.isStateless(node, draft.image())) {
             draft.emitEach(List.of(new ConfigChanged(ConfigTarget.broker(node), Map.of(), List.of(STATELESS))));

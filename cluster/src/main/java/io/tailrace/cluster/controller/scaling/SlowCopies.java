@@ -13,15 +13,15 @@ import org.apache.kafka.common.Uuid;
 /** Finds copies that do not catch up: producers write faster than the node copies. */
 public final class SlowCopies {
 
-    /** A copy that has come no closer to its leader for so long is slow. */
-    static final long PATIENCE_MS = 120_000;
+    /** A copy counts as slow if its lag has not shrunk for this long. */
+    static final long STALL_TIMEOUT_MS = 120_000;
 
-    /** What a copy lacked, and when. */
+    /** The smallest lag of a copy so far, and when it was reached. */
     private record Distance(long bytes, long sinceMs) {}
 
     private final NodeLoads loads;
 
-    /** By node, then by topic id and partition. */
+    /** The lag of each copy, by node and then by topic id and partition. */
     private final Map<Integer, Map<Map.Entry<Uuid, Integer>, Distance>> distances = new HashMap<>();
 
     private final Map<Integer, List<TopicPartition>> slow = new HashMap<>();
@@ -35,12 +35,12 @@ public final class SlowCopies {
         slow.remove(node);
     }
 
-    /** How many there are on all nodes. */
+    /** Returns the number of slow copies on all nodes. */
     public int count() {
         return slow.values().stream().mapToInt(List::size).sum();
     }
 
-    /** The slow copies of a node that has reported its load. */
+    /** Returns the slow copies of a node that has reported its load. */
     public List<TopicPartition> of(int node, NodeLoad load, ClusterImage image, long nowMs) {
         if (load.copying().isEmpty()) {
             forget(node);
@@ -55,7 +55,8 @@ public final class SlowCopies {
             Distance last = before.get(key);
             Distance now = last == null || missing < last.bytes() ? new Distance(missing, nowMs) : last;
             after.put(key, now);
-            if (nowMs - now.sinceMs() >= PATIENCE_MS && loads.bytesInPerSecond(copy.topicId(), copy.partition()) > 0) {
+            if (nowMs - now.sinceMs() >= STALL_TIMEOUT_MS
+                    && loads.bytesInPerSecond(copy.topicId(), copy.partition()) > 0) {
                 image.topic(copy.topicId())
                         .ifPresent(topic -> found.add(new TopicPartition(topic.name(), copy.partition())));
             }

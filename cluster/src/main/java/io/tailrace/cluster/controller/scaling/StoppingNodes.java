@@ -41,10 +41,10 @@ import org.apache.kafka.common.TopicPartition;
  */
 public final class StoppingNodes {
 
-    /** Data moves only after this time: a restart moves nothing. */
+    /** The delay before partitions are copied, so that an ordinary restart moves no data. */
     public static final long COPY_AFTER_MS = 5_000;
 
-    private final long longestMs;
+    private final long maxWaitMs;
     private final NodeMoves moves;
     private final ReplicaIndex index;
     private final ReassignmentChanges reassignments;
@@ -62,14 +62,14 @@ public final class StoppingNodes {
             ReplicaIndex index,
             ReassignmentChanges reassignments,
             NodeLoads loads) {
-        this.longestMs = config.scaling().shutdownWaitMs();
+        this.maxWaitMs = config.scaling().shutdownWaitMs();
         this.moves = moves;
         this.index = index;
         this.reassignments = reassignments;
         this.loads = loads;
     }
 
-    /** This node has begun to lead: nodes that still want to stop ask again. */
+    /** Called when this node becomes the controller. Nodes that still want to stop will ask again. */
     public void begin() {
         sinceMs.clear();
     }
@@ -78,7 +78,7 @@ public final class StoppingNodes {
         voters = nodes;
     }
 
-    /** Nodes that have asked to stop, and have not started since. */
+    /** Returns the nodes that have asked to stop, and have not started since. */
     public Set<Integer> nodes() {
         return sinceMs.keySet();
     }
@@ -88,28 +88,34 @@ public final class StoppingNodes {
         sinceMs.remove(node);
     }
 
-    /** Whether every active node with storage has asked to stop. */
-    private boolean areAll(ClusterImage image) {
+    /** Returns true if every active node with storage has asked to stop. */
+    private boolean areAllStopping(ClusterImage image) {
         return image.brokers().values().stream()
                 .noneMatch(it ->
                         it.active() && !sinceMs.containsKey(it.id()) && !ScalingNodes.isStateless(it.id(), image));
     }
 
-    /** The node asks to stop: whether it has to wait. Begins to copy what needs it, after a while. */
+    /**
+     * Returns true if a node that asks to stop must wait. After a delay, starts copying the partitions that depend on
+     * it.
+     */
     public boolean hasToWait(int node, long nowMs, Draft draft) {
         long waitedMs = nowMs - sinceMs.computeIfAbsent(node, first -> nowMs);
-        if (waitedMs >= longestMs || areAll(draft.image())) {
+        if (waitedMs >= maxWaitMs || areAllStopping(draft.image())) {
             return false;
         }
-        List<TopicPartition> needing = moves.needing(node, draft.image(), ScalingNodes.COPIES_AT_ONCE);
+        List<TopicPartition> needing = moves.needing(node, draft.image(), ScalingNodes.MAX_CONCURRENT_COPIES);
         if (!needing.isEmpty() && waitedMs >= COPY_AFTER_MS && !ScalingNodes.arePaused(draft.image())) {
             copy(needing, draft);
         }
-        return !needing.isEmpty() || isMajority(node, draft.image());
+        return !needing.isEmpty() || isNeededForMajority(node, draft.image());
     }
 
-    /** Whether the metadata log would lose its majority with the node, and another voter is away that may come back. */
-    private boolean isMajority(int node, ClusterImage image) {
+    /**
+     * Returns true if the metadata log would lose its majority without this node, and another voter is down and may
+     * return.
+     */
+    private boolean isNeededForMajority(int node, ClusterImage image) {
         long others = voters.stream()
                 .filter(it -> it != node && BrokerChanges.isActive(it, image))
                 .count();
@@ -133,7 +139,7 @@ public final class StoppingNodes {
         if (!copies.isEmpty()) {
             reassignments.alter(new AlterReassignments(copies, true), draft);
             index.follow(draft.image());
-            // They receive their share again when they return.
+            // The replaced nodes receive their share again when they return.
             draft.emitEach(replaced.stream()
                     .filter(it -> draft.image().brokers().containsKey(it)
                             && ScalingNodes.state(it, draft.image()).isEmpty())

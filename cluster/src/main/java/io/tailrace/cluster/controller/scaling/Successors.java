@@ -56,7 +56,7 @@ final class Successors {
         levelling.level();
     }
 
-    /** Whether the replica of the partition on {@code node} should move to {@code taker}. */
+    /** Returns true if the replica of the partition on {@code node} should move to {@code taker}. */
     boolean isChosen(int partition, int node, int taker) {
         return chosen.getOrDefault(new Replica(partition, node), node) == taker;
     }

@@ -20,17 +20,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Plans where the replicas of one topic go while nodes join and leave.
  *
- * <p>Only replicas that must move do: those on nodes that leave, and the share of a node that joins. Afterwards the nodes differ by at most one replica of the
- * topic and one preferred leader, as far as the replicas that stay allow it. A move never puts replicas into fewer racks. A partition without a leader to copy
- * from stays as it is; so does a replica that no disk has space for, or that only a restarting node can take. A running reassignment changes only if
- * its target has a node that leaves or is lost: it might never end.
+ * <p>It moves only the replicas on leaving nodes, and the share of each joining node. Afterwards the nodes differ by at
+ * most one replica of the topic and one preferred leader, as far as the remaining replicas allow. A move never reduces
+ * the number of racks. A partition without a leader does not move; nor does a replica that fits on no disk, or that
+ * only a restarting node can take. A running reassignment is changed only if its target includes a leaving or lost
+ * node, because it might never end.
  */
 final class TopicMoves {
 
-    /** The replicas of a node: of this topic, which count first, and of all topics. */
+    /** A node's replica counts, ordered first by this topic's count and then by that of all topics. */
     private record Load(int ofTopic, int ofAll, int node) implements Comparable<Load> {
 
-        /** Whether both nodes are closer to each other after a replica moved from this one to the other. */
+        /** Returns true if moving a replica from this node to the taker makes their loads more even. */
         boolean isRelievedBy(Load taker) {
             int difference = ofTopic - taker.ofTopic;
             return difference >= 2 || difference == 1 && ofAll - taker.ofAll >= 2;
@@ -56,7 +57,7 @@ final class TopicMoves {
 
     private final Map<Integer, Integer> preferred = new HashMap<>();
 
-    /** Planned at the first replica that needs one. */
+    /** Created lazily, for the first replica that must leave its node. */
     private @Nullable Successors successors;
 
     private boolean blocked;
@@ -73,17 +74,17 @@ final class TopicMoves {
         }
     }
 
-    /** Whether a replica has to move and no node has space for it on its disks. */
+    /** Returns true if a replica has to move and no node has space for it on its disks. */
     boolean isBlocked() {
         return blocked;
     }
 
-    /** Whether a reassignment of an earlier plan, or of an operator, is under way. */
+    /** Returns true if a reassignment of an earlier plan, or of an operator, is under way. */
     boolean isMoving() {
         return topic.partitions().stream().anyMatch(ReassignmentChanges::isOngoing);
     }
 
-    /** Whether a partition loses a replica without getting another, because too few nodes stay. */
+    /** Returns true if a partition loses a replica without getting another, because too few nodes stay. */
     boolean isShrunk() {
         return shrunk;
     }
@@ -103,10 +104,10 @@ final class TopicMoves {
     /**
      * Takes replicas from nodes that leave or are lost, and brings each partition to the wanted number.
      *
-     * @param least replicas that each partition should have, as far as there are nodes; 0 for as many as it has
-     * @param most replicas above this number are removed
+     * @param min replicas that each partition should have, as far as there are nodes; 0 for as many as it has
+     * @param max replicas above this number are removed
      */
-    void replace(int least, int most) {
+    void replace(int min, int max) {
         for (PartitionImage partition : topic.partitions()) {
             List<Integer> target = targets.get(partition.index());
             for (int node : List.copyOf(target)) {
@@ -115,25 +116,28 @@ final class TopicMoves {
                 }
             }
             if (isSettled(partition)) {
-                add(least - target.size(), partition.index(), target);
-                while (target.size() > most && removeOne(partition, target)) {
+                add(min - target.size(), partition.index(), target);
+                while (target.size() > max && removeOne(partition, target)) {
                     continue;
                 }
             }
         }
     }
 
-    /** Moves replicas from the nodes with most of this topic to those that join, until these have their share. */
+    /**
+     * Moves replicas from the nodes with the most replicas of this topic to joining nodes, until these have their
+     * share.
+     */
     void fill() {
         if (nodes.joining().isEmpty()) {
             return;
         }
         Candidates candidates = new Candidates(targets);
-        List<Integer> hungry = new ArrayList<>(nodes.joining());
-        while (!hungry.isEmpty()) {
-            int taker = hungry.stream().min(byLoad()).orElseThrow();
+        List<Integer> receivers = new ArrayList<>(nodes.joining());
+        while (!receivers.isEmpty()) {
+            int taker = receivers.stream().min(byLoad()).orElseThrow();
             if (!fill(taker, candidates)) {
-                hungry.remove((Integer) taker);
+                receivers.remove((Integer) taker);
             }
         }
     }
@@ -170,7 +174,7 @@ final class TopicMoves {
         return counts.getMax() - counts.getMin() >= 2;
     }
 
-    /** Finds the changes that need a node in between. */
+    /** Evens out the preferred leaders with chains of changes through intermediate nodes. */
     private void levelLeaders() {
         Levelling<Integer> levelling = new Levelling<>(
                 this::preferred,
@@ -223,7 +227,7 @@ final class TopicMoves {
         return successors;
     }
 
-    /** Adds all that are missing at once, as far as there are nodes: the partition is copied in one go. */
+    /** Adds all missing replicas in one reassignment, as far as there are nodes for them. */
     private void add(int missing, int partition, List<Integer> target) {
         if (missing <= 0) {
             return;
@@ -237,7 +241,9 @@ final class TopicMoves {
         target.addAll(added);
     }
 
-    /** Of the node with most replicas; the last replica in sync stays. */
+    /**
+     * Removes the replica on the fullest node, but never the last in-sync one. Returns false if none can be removed.
+     */
     private boolean removeOne(PartitionImage partition, List<Integer> target) {
         Optional<Integer> fullest = target.stream()
                 .filter(node -> target.stream()

@@ -14,8 +14,9 @@ import java.util.Set;
 /**
  * The next vote in the metadata log that passes from one node to another.
  *
- * <p>Nodes that leave or are lost hand their votes to nodes that stay. A node that joins takes the vote of one with a higher id: container platforms remove the
- * highest ones first. A node that stops hands over its vote if the log would have no majority without it. Votes that an operator gave stay where they are otherwise.
+ * <p>Nodes that leave or are lost hand their votes to nodes that stay. A node that joins takes the vote of one with a
+ * higher id: container platforms remove the highest ones first. A node that stops hands over its vote if the log would
+ * have no majority without it. Votes that an operator gave stay where they are otherwise.
  *
  * @param to the node that gets a vote; empty if only {@code from} loses its own
  */
@@ -27,12 +28,12 @@ public record VoteMove(OptionalInt to, int from) {
     /**
      * @param newcomers nodes that have joined since this node leads the log
      * @param stopping nodes that wait until they may stop
-     * @param votersMost how many nodes are to vote
+     * @param maxVoters the target number of voters
      */
     public static Optional<VoteMove> next(
-            QuorumView quorum, ClusterImage image, Set<Integer> newcomers, Set<Integer> stopping, int votersMost) {
+            QuorumView quorum, ClusterImage image, Set<Integer> newcomers, Set<Integer> stopping, int maxVoters) {
         List<Integer> voters = quorum.voters().stream().map(Member::nodeId).toList();
-        List<Integer> heirs = quorum.observers().stream()
+        List<Integer> candidates = quorum.observers().stream()
                 .filter(it -> it.silentMs() >= 0 && it.silentMs() < SILENCE_MS)
                 .map(Member::nodeId)
                 .filter(it -> BrokerChanges.isActive(it, image)
@@ -47,26 +48,28 @@ public record VoteMove(OptionalInt to, int from) {
             long staying = voters.stream()
                     .filter(it -> ScalingNodes.isStaying(it, image))
                     .count();
-            boolean replaced = staying < votersMost && !heirs.isEmpty();
+            boolean replaced = staying < maxVoters && !candidates.isEmpty();
             return voters.size() == 1 && !replaced
                     ? Optional.empty()
                     : Optional.of(new VoteMove(
-                            replaced ? OptionalInt.of(heirs.getFirst()) : OptionalInt.empty(), leaving.get()));
+                            replaced ? OptionalInt.of(candidates.getFirst()) : OptionalInt.empty(), leaving.get()));
         }
         long steady = voters.stream()
                 .filter(it -> BrokerChanges.isActive(it, image) && !stopping.contains(it))
                 .count();
-        if (steady <= voters.size() / 2 && !heirs.isEmpty() && voters.stream().anyMatch(stopping::contains)) {
+        if (steady <= voters.size() / 2
+                && !candidates.isEmpty()
+                && voters.stream().anyMatch(stopping::contains)) {
             return voters.stream()
                     .filter(it -> !BrokerChanges.isActive(it, image) || stopping.contains(it))
                     .min(Comparator.comparing((Integer it) -> BrokerChanges.isActive(it, image))
                             .thenComparing(it -> it == quorum.leaderId()))
-                    .map(from -> new VoteMove(OptionalInt.of(heirs.getFirst()), from));
+                    .map(from -> new VoteMove(OptionalInt.of(candidates.getFirst()), from));
         }
         return voters.stream()
                 .filter(it -> it != quorum.leaderId())
                 .max(Comparator.naturalOrder())
-                .flatMap(highest -> heirs.stream()
+                .flatMap(highest -> candidates.stream()
                         .filter(it -> it < highest && newcomers.contains(it))
                         .findFirst()
                         .map(it -> new VoteMove(OptionalInt.of(it), highest)));

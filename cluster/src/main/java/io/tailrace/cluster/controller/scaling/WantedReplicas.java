@@ -16,12 +16,12 @@ import java.util.regex.Pattern;
  *
  * The controller sets the values with {@code auto}; users set a number.
  *
- * @param least a partition with fewer gets more; 0 for any number
- * @param most a partition with more gets fewer
+ * @param min a partition with fewer gets more; 0 for any number
+ * @param max a partition with more gets fewer
  */
-public record WantedReplicas(int least, int most) {
+public record WantedReplicas(int min, int max) {
 
-    /** The setting of a topic. */
+    /** The name of the topic setting. */
     public static final String KEY = "replication.factor";
 
     /** The value that stands for the cluster's default. */
@@ -46,12 +46,12 @@ public record WantedReplicas(int least, int most) {
         return new WantedReplicas(exactly, exactly);
     }
 
-    /** Whether the setting may have this value. */
+    /** Returns true if the setting may have this value. */
     public static boolean isValid(String value) {
         return VALUE.matcher(value.strip()).matches();
     }
 
-    /** The part of a topic's settings that the controller has set. Users neither see it nor remove it. */
+    /** Returns the settings of a topic that the controller has set. Users can neither see nor remove them. */
     public static Map<String, String> ofController(Map<String, String> configs) {
         String value = configs.getOrDefault(KEY, "").strip();
         return value.startsWith(AUTO) ? Map.of(KEY, value) : Map.of();
@@ -61,7 +61,7 @@ public record WantedReplicas(int least, int most) {
         return new WantedReplicas(replicas, Integer.MAX_VALUE);
     }
 
-    /** The value with which a topic gets so many replicas again. */
+    /** Returns the setting's value that restores this number of replicas once there are enough nodes. */
     static String again(int replicas) {
         return AUTO + ":" + replicas;
     }

@@ -274,9 +274,9 @@ class ReplicaMovesTest {
         cluster.bytesInPerSecond.put(new TopicPartition("a", 0), 1_000L);
         cluster.bytesInPerSecond.put(new TopicPartition("a", 1), 1_000L);
         cluster.join(2);
-        cluster.pass(SlowCopies.PATIENCE_MS / 2);
+        cluster.pass(SlowCopies.STALL_TIMEOUT_MS / 2);
         assertThat(cluster.answers.get(2).slowCopies()).isEmpty();
-        cluster.pass(SlowCopies.PATIENCE_MS);
+        cluster.pass(SlowCopies.STALL_TIMEOUT_MS);
         assertThat(cluster.answers.get(2).slowCopies()).hasSize(1);
         assertThat(cluster.answers.get(1).moves().orElseThrow().slowCopies()).isEqualTo(1);
         cluster.settle();
