@@ -8,20 +8,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Access rules, quotas and credentials: a part of the cluster's image. Immutable.
+ * The ACLs, quotas and credentials in the cluster image. Immutable.
  *
- * @param acls the same object as in the image before if they did not change
- * @param credentials what a user's password is checked against, by user and SCRAM mechanism, in the words of {@link
- *     org.apache.kafka.common.security.scram.internals.ScramCredentialUtils}; and delegation tokens, by id
- * @param quotas by entity, then by the name of the quota
+ * @param acls the same object as in the previous image if they did not change
+ * @param credentials by user and SCRAM mechanism, in the format of
+ *     {@link org.apache.kafka.common.security.scram.internals.ScramCredentialUtils}; also delegation tokens, by id
+ * @param quotas by entity, then by quota name
  */
 public record AccessImage(
         Set<Acl> acls, Map<String, Map<String, String>> credentials, Map<QuotaEntity, Map<String, Double>> quotas) {
 
-    /** No rule, no user and no quota. */
     public static final AccessImage EMPTY = new AccessImage(Set.of(), Map.of(), Map.of());
 
-    /** All that there are, expired ones too. */
+    /** Returns all delegation tokens, including expired ones. */
     public List<DelegationToken> tokens() {
         return credentials.keySet().stream()
                 .flatMap(id -> token(id).stream())
@@ -34,7 +33,7 @@ public record AccessImage(
                 .map(text -> DelegationToken.of(id, text));
     }
 
-    /** Leaves out the credentials. */
+    /** Omits the credentials, so that they never reach a log. */
     @Override
     public String toString() {
         return "AccessImage[" + acls.size() + " acls, " + credentials.size() + " users, " + quotas.size() + " quotas]";

@@ -26,7 +26,7 @@ public record Acl(
         AclOperation operation,
         AclPermissionType permission) {
 
-    /** Any order that is the same everywhere. */
+    /** A total order that is the same on every node. */
     public static final Comparator<Acl> ORDER = Comparator.comparing(Acl::type)
             .thenComparing(Acl::name)
             .thenComparing(Acl::pattern)
@@ -48,7 +48,7 @@ public record Acl(
                 entry.permissionType());
     }
 
-    /** The same in Kafka's own words. */
+    /** Converts this rule to Kafka's class. */
     public AclBinding binding() {
         return new AclBinding(
                 new ResourcePattern(type, name, pattern),

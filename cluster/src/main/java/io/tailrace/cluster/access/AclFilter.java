@@ -11,9 +11,9 @@ import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Which rules are meant, as {@link AclBindingFilter} has it: ANY and what is empty stand for all.
+ * Selects ACLs, like {@link AclBindingFilter}. ANY and empty fields match everything.
  *
- * @param pattern MATCH: all rules that apply to a resource of that name
+ * @param pattern MATCH selects all rules that apply to a resource with that name
  */
 public record AclFilter(
         ResourceType type,

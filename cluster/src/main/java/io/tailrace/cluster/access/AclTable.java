@@ -21,11 +21,12 @@ import org.apache.kafka.server.authorizer.internals.CidrUtils;
 /**
  * Access rules (ACLs), indexed for checking every request. A check reads only the rules of its resource. Immutable.
  *
- * <p>Decides as Kafka's own authorizer: one DENY outweighs all; READ, WRITE, DELETE and ALTER allow DESCRIBE with them, ALTER_CONFIGS allows DESCRIBE_CONFIGS.
+ * <p>Decides as Kafka's own authorizer: one DENY outweighs all; READ, WRITE, DELETE and ALTER allow DESCRIBE with them,
+ * ALTER_CONFIGS allows DESCRIBE_CONFIGS.
  */
 public final class AclTable {
 
-    /** What the rules say about a request. */
+    /** The result of an authorization check. */
     public enum Verdict {
         ALLOWED,
         DENIED,
@@ -37,8 +38,8 @@ public final class AclTable {
         NO_RULE
     }
 
-    private static final String EVERYBODY = KafkaPrincipal.USER_TYPE + ":*";
-    private static final String EVERYWHERE = "*";
+    private static final String ANY_USER = KafkaPrincipal.USER_TYPE + ":*";
+    private static final String ANY_HOST = "*";
 
     private static final Map<AclOperation, Set<AclOperation>> IMPLIED_BY = Map.of(
             AclOperation.DESCRIBE,
@@ -62,24 +63,26 @@ public final class AclTable {
     private record Attempt(List<String> principals, String host, AclOperation operation) {
 
         boolean isDeniedBy(Acl rule) {
-            return rule.permission() == AclPermissionType.DENY && isConcernedBy(rule) && isOrHolds(rule.operation());
+            return rule.permission() == AclPermissionType.DENY
+                    && matchesPrincipalAndHost(rule)
+                    && isCoveredBy(rule.operation());
         }
 
         boolean isAllowedBy(Acl rule) {
             return rule.permission() == AclPermissionType.ALLOW
-                    && isConcernedBy(rule)
-                    && (isOrHolds(rule.operation())
+                    && matchesPrincipalAndHost(rule)
+                    && (isCoveredBy(rule.operation())
                             || IMPLIED_BY.getOrDefault(operation, Set.of()).contains(rule.operation()));
         }
 
-        private boolean isConcernedBy(Acl rule) {
-            return (principals.contains(rule.principal()) || rule.principal().equals(EVERYBODY))
+        private boolean matchesPrincipalAndHost(Acl rule) {
+            return (principals.contains(rule.principal()) || rule.principal().equals(ANY_USER))
                     && (rule.host().equals(host)
-                            || rule.host().equals(EVERYWHERE)
+                            || rule.host().equals(ANY_HOST)
                             || CidrUtils.isInRange(host, rule.host()));
         }
 
-        private boolean isOrHolds(AclOperation ruled) {
+        private boolean isCoveredBy(AclOperation ruled) {
             return ruled == operation || ruled == AclOperation.ALL;
         }
     }
@@ -102,7 +105,8 @@ public final class AclTable {
     }
 
     /**
-     * The best that {@link #decide} could say for any name at all, whether or not there is a resource of that name (KIP-679).
+     * Returns the most permissive result of {@link #decide} over all possible resource names, existing or not
+     * (KIP-679).
      *
      * @param principals the user, as {@code User:alice}, and its groups, as {@code Group:staff}
      * @param host the address that the request came from
@@ -114,7 +118,7 @@ public final class AclTable {
         if (forAll.stream().anyMatch(attempt::isDeniedBy)) {
             return Verdict.DENIED;
         }
-        // Denials for some names leave others, of which there is no end.
+        // A wildcard ALLOW suffices: DENY rules for some names always leave other names allowed.
         if (forAll.stream().anyMatch(attempt::isAllowedBy)
                 || allowsOneName(attempt, type)
                 || allowsOnePrefix(attempt, type)) {
@@ -149,7 +153,8 @@ public final class AclTable {
         List<Acl> rules = new ArrayList<>();
         NavigableMap<String, List<Acl>> prefixes = prefixed.get(type);
         if (prefixes != null) {
-            // The prefixes of a name sort before it; what lies between two of them shares a shorter beginning with it.
+            // Walks backwards, since all prefixes of a name sort before it. After a key that is no prefix, skips to the
+            // part that it shares with the name.
             Map.Entry<String, List<Acl>> next = prefixes.floorEntry(name);
             while (next != null) {
                 if (name.startsWith(next.getKey())) {

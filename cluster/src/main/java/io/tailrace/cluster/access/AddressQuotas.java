@@ -6,28 +6,30 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Connections a second that an address may open (KIP-612).
+ * The connection rate quotas of IP addresses (KIP-612).
  *
- * <p>They stand among the quotas of users and clients ({@link AccessImage}), under the entity that is neither, with the address in the key: so
- * nodes of the release that knows none can read the metadata log too.
+ * <p>They are stored with the other quotas ({@link AccessImage}), under an entity without user and client id, and with
+ * the address in the key. So a release without these quotas can still read the metadata log.
  */
 public final class AddressQuotas {
 
     public static final String CONNECTION_CREATION_RATE = "connection_creation_rate";
 
-    /** Neither a user nor a client. */
+    /** The entity that holds all address quotas. It has neither a user nor a client id. */
     public static final QuotaEntity ENTITY = new QuotaEntity(Optional.empty(), Optional.empty());
 
     private static final String PREFIX = CONNECTION_CREATION_RATE + "@";
 
     private AddressQuotas() {}
 
-    /** @param address an address or a host's name; {@link QuotaEntity#EACH} for every one that has no quota of its own */
+    /**
+     * Returns the quota key for an address or host name. {@link QuotaEntity#EACH} gives the key of the default quota.
+     */
     public static String key(String address) {
         return PREFIX + address;
     }
 
-    /** The rate of each address that has one. */
+    /** Returns the rate of each address that has one. */
     public static Map<String, Double> rates(AccessImage access) {
         Map<String, Double> rates = new TreeMap<>();
         access.quotas().getOrDefault(ENTITY, Map.of()).forEach((key, rate) -> {

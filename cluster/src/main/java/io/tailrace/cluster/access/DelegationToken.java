@@ -9,48 +9,49 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * With a token a program acts for its owner, until it expires (KIP-48). Its password is not kept: it follows from the id and a secret of the nodes.
+ * A token with which a program acts for its owner until it expires (KIP-48). The password is not stored, but derived
+ * from the id and the nodes' secret.
  *
- * <p>In the metadata log a token is a credential, of a mechanism that no user can have: so every release reads it.
+ * <p>The metadata log stores a token as a credential with a reserved mechanism, so that every release can read it.
  *
- * @param owner the principal that the token logs in as, written as in {@code User:alice}
+ * @param owner the principal that the token logs in as, such as {@code User:alice}
  * @param requester the principal that created it
  * @param renewers further principals that may renew it
- * @param issuedMs milliseconds since the epoch, as the others
- * @param mostMs until when it can be renewed
+ * @param issuedMs in epoch milliseconds, like the other times
+ * @param maxMs the latest expiry time that a renewal can set
  */
 public record DelegationToken(
-        String id, String owner, String requester, List<String> renewers, long issuedMs, long mostMs, long expiresMs) {
+        String id, String owner, String requester, List<String> renewers, long issuedMs, long maxMs, long expiresMs) {
 
-    /** In place of a SCRAM mechanism. */
+    /** The reserved mechanism name that marks a credential as a token. */
     public static final String MECHANISM = "DELEGATION-TOKEN";
 
-    private static final int FIXED = 5;
+    private static final int FIXED_FIELDS = 5;
 
     public DelegationToken {
         renewers = List.copyOf(renewers);
     }
 
     public DelegationToken expiring(long whenMs) {
-        return new DelegationToken(id, owner, requester, renewers, issuedMs, mostMs, Math.min(whenMs, mostMs));
+        return new DelegationToken(id, owner, requester, renewers, issuedMs, maxMs, Math.min(whenMs, maxMs));
     }
 
-    /** Whether the principal may renew and expire it. */
+    /** Returns true if the principal may renew and expire it. */
     public boolean isOf(String principal) {
         return owner.equals(principal) || requester.equals(principal) || renewers.contains(principal);
     }
 
-    /** As a credential. */
+    /** Encodes this token as a stored credential. */
     public String text() {
         List<String> fields = new ArrayList<>(
-                List.of(owner, requester, Long.toString(issuedMs), Long.toString(mostMs), Long.toString(expiresMs)));
+                List.of(owner, requester, Long.toString(issuedMs), Long.toString(maxMs), Long.toString(expiresMs)));
         fields.addAll(renewers);
         return fields.stream()
                 .map(field -> URLEncoder.encode(field, StandardCharsets.UTF_8))
                 .collect(Collectors.joining(" "));
     }
 
-    /** What {@link #text} wrote. */
+    /** Decodes the result of {@link #text}. */
     static DelegationToken of(String id, String text) {
         List<String> fields = List.of(text.split(" ")).stream()
                 .map(field -> URLDecoder.decode(field, StandardCharsets.UTF_8))
@@ -59,7 +60,7 @@ public record DelegationToken(
                 id,
                 fields.get(0),
                 fields.get(1),
-                fields.subList(FIXED, fields.size()),
+                fields.subList(FIXED_FIELDS, fields.size()),
                 Long.parseLong(fields.get(2)),
                 Long.parseLong(fields.get(3)),
                 Long.parseLong(fields.get(4)));

@@ -29,7 +29,9 @@ public final class GroupedPrincipal extends KafkaPrincipal {
         return principal instanceof GroupedPrincipal it ? it.groups : List.of();
     }
 
-    /** As rules name it, and each of its groups: {@code User:alice}, {@code Group:staff}. */
+    /**
+     * Returns the names by which ACLs refer to the principal and its groups: {@code User:alice}, {@code Group:staff}.
+     */
     public static List<String> namesOf(KafkaPrincipal principal) {
         return principal instanceof GroupedPrincipal it
                 ? Stream.concat(Stream.of(it.toString()), it.groups.stream().map(group -> GROUP_TYPE + ":" + group))
@@ -37,7 +39,7 @@ public final class GroupedPrincipal extends KafkaPrincipal {
                 : List.of(principal.toString());
     }
 
-    /** Whether both are the same user, whatever groups they came with. */
+    /** Returns true if both are the same user, ignoring their groups. */
     public static boolean isSame(KafkaPrincipal one, KafkaPrincipal other) {
         return one.getPrincipalType().equals(other.getPrincipalType())
                 && one.getName().equals(other.getName());

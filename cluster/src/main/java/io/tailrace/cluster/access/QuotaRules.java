@@ -8,22 +8,22 @@ import java.util.stream.Stream;
 /** Chooses the quota for a request: the one with the most specific entity (KIP-55). */
 public final class QuotaRules {
 
-    /** Bytes a second that are written. */
+    /** The quota for produced bytes per second. */
     public static final String PRODUCER_BYTE_RATE = "producer_byte_rate";
 
-    /** Bytes a second that are read. */
+    /** The quota for fetched bytes per second. */
     public static final String CONSUMER_BYTE_RATE = "consumer_byte_rate";
 
-    /** Time of event loops, in hundredths of one (KIP-124). */
+    /** The quota for request time, in percent of one event loop (KIP-124). */
     public static final String REQUEST_PERCENTAGE = "request_percentage";
 
-    /** Partitions a second that are created or deleted (KIP-599). */
+    /** The quota for partitions created or deleted per second (KIP-599). */
     public static final String CONTROLLER_MUTATION_RATE = "controller_mutation_rate";
 
     /**
-     * How much of something there may be.
+     * The quota that applies to a request.
      *
-     * @param payer the clients that share it: all of a user, or of a client id, or of both
+     * @param payer the clients that share it: those of one user, one client id, or both
      * @param rate in the quota's own unit
      */
     public record Limit(QuotaEntity payer, double rate) {}

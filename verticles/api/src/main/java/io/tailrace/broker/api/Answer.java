@@ -8,18 +8,18 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What the API handlers have in common when they read the controller's answers. */
+/** Converts the controller's replies for the API handlers. */
 public final class Answer {
 
-    /** How long a node may take for its own part of a request whose timeout is meant for other nodes. */
+    /** The timeout for this node's own work, when a request's timeout is only meant for waiting on other nodes. */
     public static final int LOCAL_WORK_TIMEOUT_MS = 5_000;
 
     private Answer() {}
 
     /**
-     * The answer as what was asked for, or as a refusal of the whole.
+     * Maps a reply of the expected class with {@code done}, and a rejection of the whole request with {@code refused}.
      *
-     * @throws IllegalStateException the controller answered something else, which is a bug
+     * @throws IllegalStateException if the reply has any other class, which is a bug
      */
     public static <R extends ControllerReply, T> T of(
             ControllerReply reply, Class<R> expected, Function<R, T> done, Function<Outcome, T> refused) {
@@ -29,11 +29,13 @@ public final class Answer {
         if (reply instanceof Refused refusal) {
             return refused.apply(refusal.outcome());
         }
-        throw new IllegalStateException(
-                "the controller answered " + reply + " where " + expected.getSimpleName() + " was due");
+        throw new IllegalStateException("the controller answered " + reply + " instead of " + expected.getSimpleName());
     }
 
-    /** The text that goes to the client: null when all is well, the code's own where there is no better one. */
+    /**
+     * Returns the error message for the client: null on success, and the error code's default text if the outcome has
+     * none.
+     */
     public static @Nullable String message(Outcome outcome) {
         if (outcome.isOk()) {
             return null;

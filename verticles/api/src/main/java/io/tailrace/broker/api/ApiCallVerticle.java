@@ -22,12 +22,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves Kafka's APIs to the gateway over the bus, with the handlers that also serve Kafka connections. So each operation is
- * checked and authorised in one place.
+ * Serves Kafka's APIs to the gateway over the bus, with the handlers that also serve Kafka connections. So each
+ * operation is checked and authorized in one place.
  */
 public final class ApiCallVerticle extends VerticleBase {
 
-    /** In place of a listener's name. */
+    /** The listener name of requests from the gateway. */
     private static final String GATEWAY = "HTTP";
 
     private static final String CLIENT = "tailrace-gateway";
@@ -58,7 +58,7 @@ public final class ApiCallVerticle extends VerticleBase {
         return consumer == null ? Future.succeededFuture() : consumer.unregister();
     }
 
-    /** Whether a request came from the gateway, and so by no listener. */
+    /** Returns true if a request came from the gateway rather than from a Kafka listener. */
     static boolean isGateway(RequestContext context) {
         return context.listener().equals(GATEWAY);
     }
@@ -103,7 +103,7 @@ public final class ApiCallVerticle extends VerticleBase {
                         : Future.succeededFuture(response));
     }
 
-    /** Hosts come as addresses, from sockets; nothing is looked up. */
+    /** Parses an IP address without a DNS lookup. Any other text becomes the loopback address. */
     private static InetSocketAddress remote(String host) {
         if (!ADDRESS.matcher(host).matches()) {
             return NO_ADDRESS;

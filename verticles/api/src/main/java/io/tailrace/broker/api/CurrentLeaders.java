@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  */
 public final class CurrentLeaders {
 
-    /** What a response says of one node. */
+    /** A node's address, as a response lists it. */
     public record Endpoint(int nodeId, String host, int port, Optional<String> rack) {}
 
     private final ClusterImage image;
@@ -28,7 +28,7 @@ public final class CurrentLeaders {
         this.listener = context.listener();
     }
 
-    /** The partition from the image, if the client can reach its leader. */
+    /** Returns the partition if the client can reach its leader, and adds that leader to the endpoints. */
     public Optional<PartitionImage> of(String topic, int partition) {
         Optional<PartitionImage> found = image.partition(topic, partition)
                 .filter(at -> at.leader() != PartitionImage.NO_LEADER

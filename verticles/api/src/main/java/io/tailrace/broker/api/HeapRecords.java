@@ -19,7 +19,7 @@ final class HeapRecords implements SliceSink {
         all = ByteBuffer.allocate(size);
     }
 
-    /** The same response, and nothing of it is to be released. */
+    /** Replaces the response's records with heap copies, and releases the originals. */
     static ShareFetchResponseData of(ShareFetchResponseData response) {
         response.responses().forEach(topic -> topic.partitions().forEach(partition -> {
             if (partition.records() instanceof SlicedRecords sliced) {
@@ -50,7 +50,7 @@ final class HeapRecords implements SliceSink {
         try {
             while (part.hasRemaining()) {
                 if (file.read(part, position + part.position()) < 0) {
-                    throw new IOException("a segment is shorter than its log says");
+                    throw new IOException("unexpected end of a segment file");
                 }
             }
         } catch (IOException e) {

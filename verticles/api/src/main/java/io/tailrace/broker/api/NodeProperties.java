@@ -7,10 +7,10 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import java.util.Map;
 
 /**
- * What this node was started with.
+ * The static configuration of this node.
  *
- * @param keys all that can be set on a node
- * @param statics what the operator set, by file or environment; not the defaults
+ * @param keys the definitions of all broker keys
+ * @param statics the values that the operator set in the file or environment, without defaults
  */
 public record NodeProperties(int nodeId, ConfigSchema keys, Map<String, String> statics) {
 
@@ -18,7 +18,7 @@ public record NodeProperties(int nodeId, ConfigSchema keys, Map<String, String> 
         statics = Map.copyOf(statics);
     }
 
-    /** The same, and what was set since at run time. */
+    /** Returns the static configuration together with the image's dynamic settings. */
     public ConfigLayers layers(ClusterImage image) {
         return ConfigLayers.of(image, nodeId, keys, statics);
     }

@@ -8,7 +8,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** What the sender of one request may do, in the words of the admin APIs. */
+/** Authorization checks for the sender of one request. */
 public record Permissions(Authorizer authorizer, RequestContext context) {
 
     /** The operations on a topic; Metadata reports which of them are allowed. */
@@ -43,7 +43,7 @@ public record Permissions(Authorizer authorizer, RequestContext context) {
         return authorizer.allows(context, operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
-    /** Whether to list a topic. A denial rejects no request. */
+    /** Returns true if a listing may include this topic. A denial only filters, and does not reject the request. */
     public boolean seesTopic(String topic) {
         return authorizer.has(context, AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
     }
@@ -52,12 +52,14 @@ public record Permissions(Authorizer authorizer, RequestContext context) {
         return authorizer.has(context, AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, topic);
     }
 
-    /** Whether it is allowed for the whole cluster, where less may do too. */
+    /**
+     * Checks a cluster-wide permission whose denial does not reject the request, because a narrower one may suffice.
+     */
     public boolean hasOnCluster(AclOperation operation) {
         return authorizer.has(context, operation, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     }
 
-    /** All that is allowed on a topic: bit {@code n} stands for the operation with code {@code n}. */
+    /** Returns the authorized operations on a topic. Bit {@code n} stands for the operation with code {@code n}. */
     public int topicOperations(String topic) {
         int bits = 0;
         for (AclOperation operation : ON_TOPIC) {
@@ -66,7 +68,7 @@ public record Permissions(Authorizer authorizer, RequestContext context) {
         return bits;
     }
 
-    /** As {@link #topicOperations}, on the cluster. */
+    /** Returns the authorized operations on the cluster, encoded like {@link #topicOperations}. */
     public int clusterOperations() {
         int bits = 0;
         for (AclOperation operation : ON_CLUSTER) {

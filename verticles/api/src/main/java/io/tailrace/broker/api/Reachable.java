@@ -13,11 +13,11 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The cluster as the sender of one request can reach it: by the listener that it came in by.
+ * The nodes and leaders that a client can reach through the listener of its request.
  *
- * <p>A node that advertises no address is listed with the address that this client dialled. So a broker on a laptop, in a
- * container or behind a port forward needs no configuration. The gateway uses no listener and gets any address, as it needs only
- * the node id.
+ * <p>A node that advertises no address is listed with the address that this client dialled. So a broker on a laptop, in
+ * a container or behind a port forward needs no configuration. The gateway uses no listener and gets any address, as it
+ * needs only the node id.
  */
 public record Reachable(ClusterImage image, RequestContext context) {
 
@@ -28,7 +28,7 @@ public record Reachable(ClusterImage image, RequestContext context) {
      */
     public record Node(int id, String host, int port, Optional<String> rack, boolean fenced) {}
 
-    /** All nodes that responses list, by id. */
+    /** Returns all nodes that responses list, by id. */
     public List<Node> nodes(boolean withFenced) {
         List<Node> nodes = new ArrayList<>();
         for (BrokerImage broker : image.brokers().values()) {
@@ -45,12 +45,12 @@ public record Reachable(ClusterImage image, RequestContext context) {
         return broker == null || broker.fenced() ? Optional.empty() : node(broker);
     }
 
-    /** The controller's id, if clients can reach it; else -1, at which they ask again. */
+    /** Returns the controller's id if the client can reach it, otherwise -1, which makes clients retry. */
     public int controllerId() {
         return node(image.controllerId()).isPresent() ? image.controllerId() : -1;
     }
 
-    /** NONE if the partition's leader can be reached. */
+    /** Returns NONE if the client can reach the partition's leader. */
     public Errors leaderError(PartitionImage partition) {
         int leader = partition.leader();
         if (leader == PartitionImage.NO_LEADER || !present(leader)) {
@@ -59,7 +59,7 @@ public record Reachable(ClusterImage image, RequestContext context) {
         return node(leader).isPresent() ? Errors.NONE : Errors.LISTENER_NOT_FOUND;
     }
 
-    /** Replicas on nodes that are not there. */
+    /** Returns the replicas on fenced or unregistered nodes. */
     public List<Integer> offline(PartitionImage partition) {
         return partition.replicas().stream().filter(id -> !present(id)).toList();
     }

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Configuration in the form of one API, for an answer about many resources: the same entry for the same description, and the same list for the
- * same list, as {@link SharedDescriptions} hands them out. One answer.
+ * Converts config descriptions into one API's entries, for a response about many resources. Descriptions and lists that
+ * {@link SharedDescriptions} shares are converted once and stay shared. Use an instance for one response.
  */
 public final class SharedEntries<E> {
 
@@ -26,7 +26,7 @@ public final class SharedEntries<E> {
         return lists.computeIfAbsent(described, first -> some(described));
     }
 
-    /** The same for a list that only one resource has. */
+    /** Converts a list that only one resource has. Its entries are still shared. */
     public List<E> some(List<DescribedConfig> described) {
         return described.stream()
                 .map(config -> entries.computeIfAbsent(config, form))

@@ -14,12 +14,12 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.server.authorizer.internals.CidrUtils;
 
-/** What the APIs about rules of access have in common. */
+/** The checks that the ACL APIs share. */
 final class AclRules {
 
     private AclRules() {}
 
-    /** Why a request cannot be looked at; NONE if it can. */
+    /** Returns the error if ACLs are disabled or the client is not authorized, otherwise NONE. */
     static Errors refusal(boolean hasRules, Authorizer authorizer, RequestContext context, AclOperation operation) {
         if (!hasRules) {
             return Errors.SECURITY_DISABLED;
@@ -31,11 +31,11 @@ final class AclRules {
 
     static String message(Errors refusal) {
         return refusal == Errors.SECURITY_DISABLED
-                ? "No rules of access count here: authorizer.class.name is not set."
+                ? "ACLs are disabled: authorizer.class.name is not set."
                 : refusal.message();
     }
 
-    /** What is wrong with a rule to be, as Kafka has it. */
+    /** Validates a new ACL, with Kafka's rules. */
     static Outcome check(Acl acl) {
         if (acl.type() == ResourceType.CLUSTER && !acl.name().equals(Resource.CLUSTER_NAME)) {
             return invalid("The only resource of the type CLUSTER is " + Resource.CLUSTER_NAME + ".");
@@ -43,28 +43,28 @@ final class AclRules {
         if (acl.type() == ResourceType.UNKNOWN
                 || acl.type() == ResourceType.ANY
                 || acl.name().isEmpty()) {
-            return invalid("A rule is about resources of one type, and names them.");
+            return invalid("An ACL needs a resource type and a resource name.");
         }
         if (acl.pattern() != PatternType.LITERAL && acl.pattern() != PatternType.PREFIXED) {
-            return invalid("The name of a rule is LITERAL or PREFIXED.");
+            return invalid("The pattern type of an ACL must be LITERAL or PREFIXED.");
         }
         if (acl.operation() == AclOperation.UNKNOWN || acl.operation() == AclOperation.ANY) {
-            return invalid("A rule is about one operation, or ALL.");
+            return invalid("An ACL needs one operation, or ALL.");
         }
         if (acl.permission() != AclPermissionType.ALLOW && acl.permission() != AclPermissionType.DENY) {
-            return invalid("A rule allows or denies.");
+            return invalid("The permission type of an ACL must be ALLOW or DENY.");
         }
         if (acl.host().isEmpty()) {
-            return invalid("A rule names a host, or * for all.");
+            return invalid("An ACL needs a host, or * for all hosts.");
         }
         if (acl.host().contains("/")) {
             try {
                 CidrUtils.validate(acl.host());
             } catch (IllegalArgumentException none) {
-                return invalid(acl.host() + " is no range of addresses such as 10.1.0.0/16.");
+                return invalid(acl.host() + " is not an address range such as 10.1.0.0/16.");
             }
         }
-        return acl.principal().indexOf(':') > 0 ? Outcome.ok() : invalid("A principal is of the form User:name.");
+        return acl.principal().indexOf(':') > 0 ? Outcome.ok() : invalid("A principal must have the form User:name.");
     }
 
     private static Outcome invalid(String message) {

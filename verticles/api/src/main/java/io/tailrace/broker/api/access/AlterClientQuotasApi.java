@@ -28,8 +28,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 
 /**
- * AlterClientQuotas, key 49, versions 0 and 1 (KIP-546): how much users and clients may have of each node, and how fast connections may come from an
- * address. Each entry is judged on its own.
+ * AlterClientQuotas, key 49, versions 0 and 1 (KIP-546): sets the per-node quotas of users and clients, and the
+ * connection rates of addresses. Each entry succeeds or fails on its own.
  */
 public record AlterClientQuotasApi(ControllerClient controller, Authorizer authorizer)
         implements KafkaApi<AlterClientQuotasRequestData> {

@@ -33,16 +33,19 @@ import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 
 /**
- * AlterUserScramCredentials, key 51, version 0 (KIP-554): makes users, changes their passwords, takes them away. The client sends the password salted and hashed, and what is kept is made of
- * that. What is asked for one user is done if none of it is wrong.
+ * AlterUserScramCredentials, key 51, version 0 (KIP-554): creates, changes and deletes SCRAM credentials. The client
+ * sends the salted password, from which the stored credential is derived. If one change for a user is invalid, none of
+ * that user's changes is applied.
  */
 public record AlterUserScramCredentialsApi(ControllerClient controller, Authorizer authorizer)
         implements KafkaApi<AlterUserScramCredentialsRequestData> {
 
     private static final long TIMEOUT_MS = 30_000;
 
-    /** @param set empty to take the credential away */
-    private record Wish(String user, ScramMechanism mechanism, Optional<ScramCredentialUpsertion> set) {}
+    /**
+     * @param set the new credential; empty for a deletion
+     */
+    private record Alteration(String user, ScramMechanism mechanism, Optional<ScramCredentialUpsertion> set) {}
 
     @Override
     public ApiKeys key() {
@@ -52,26 +55,26 @@ public record AlterUserScramCredentialsApi(ControllerClient controller, Authoriz
     @Override
     public Future<AlterUserScramCredentialsResponseData> handle(
             RequestContext context, AlterUserScramCredentialsRequestData request) {
-        List<Wish> wishes = Stream.concat(
+        List<Alteration> alterations = Stream.concat(
                         request.deletions().stream()
-                                .map(it ->
-                                        new Wish(it.name(), ScramMechanism.fromType(it.mechanism()), Optional.empty())),
+                                .map(it -> new Alteration(
+                                        it.name(), ScramMechanism.fromType(it.mechanism()), Optional.empty())),
                         request.upsertions().stream()
-                                .map(it ->
-                                        new Wish(it.name(), ScramMechanism.fromType(it.mechanism()), Optional.of(it))))
+                                .map(it -> new Alteration(
+                                        it.name(), ScramMechanism.fromType(it.mechanism()), Optional.of(it))))
                 .toList();
         Map<String, Outcome> outcomes = new LinkedHashMap<>();
         if (!new Permissions(authorizer, context).onCluster(AclOperation.ALTER)) {
             Outcome refused = Answer.refused(Errors.CLUSTER_AUTHORIZATION_FAILED);
-            wishes.forEach(wish -> outcomes.put(wish.user(), refused));
+            alterations.forEach(alteration -> outcomes.put(alteration.user(), refused));
             return Future.succeededFuture(response(outcomes));
         }
         Set<String> seen = new HashSet<>();
-        for (Wish wish : wishes) {
-            note(wish.user(), check(wish, seen), outcomes);
+        for (Alteration alteration : alterations) {
+            note(alteration.user(), check(alteration, seen), outcomes);
         }
-        List<CredentialChange> changes = wishes.stream()
-                .filter(wish -> isOk(wish.user(), outcomes))
+        List<CredentialChange> changes = alterations.stream()
+                .filter(alteration -> isOk(alteration.user(), outcomes))
                 .map(AlterUserScramCredentialsApi::change)
                 .toList();
         return controller.submit(new AlterCredentials(changes), TIMEOUT_MS).map(reply -> {
@@ -87,7 +90,7 @@ public record AlterUserScramCredentialsApi(ControllerClient controller, Authoriz
         });
     }
 
-    /** The first thing that is wrong counts for the user. */
+    /** Records an outcome for a user. The first error wins. */
     private static void note(String user, Outcome outcome, Map<String, Outcome> outcomes) {
         outcomes.merge(user, outcome, (before, now) -> before.isOk() ? now : before);
     }
@@ -97,19 +100,20 @@ public record AlterUserScramCredentialsApi(ControllerClient controller, Authoriz
         return outcome != null && outcome.isOk();
     }
 
-    private static Outcome check(Wish wish, Set<String> seen) {
-        if (wish.user().isEmpty()) {
+    private static Outcome check(Alteration alteration, Set<String> seen) {
+        if (alteration.user().isEmpty()) {
             return Outcome.refused(Errors.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
         }
-        if (wish.mechanism() == ScramMechanism.UNKNOWN) {
+        if (alteration.mechanism() == ScramMechanism.UNKNOWN) {
             return Outcome.refused(Errors.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
         }
-        if (!seen.add(wish.mechanism() + " " + wish.user())) {
+        if (!seen.add(alteration.mechanism() + " " + alteration.user())) {
             return Outcome.refused(
                     Errors.DUPLICATE_RESOURCE, "A user credential cannot be altered twice in the same request");
         }
-        return wish.set()
-                .map(it -> checkStrength(it.iterations(), internal(wish.mechanism())))
+        return alteration
+                .set()
+                .map(it -> checkStrength(it.iterations(), internal(alteration.mechanism())))
                 .orElse(Outcome.ok());
     }
 
@@ -123,11 +127,11 @@ public record AlterUserScramCredentialsApi(ControllerClient controller, Authoriz
                 : Outcome.ok();
     }
 
-    private static CredentialChange change(Wish wish) {
+    private static CredentialChange change(Alteration alteration) {
         return new CredentialChange(
-                wish.user(),
-                wish.mechanism().mechanismName(),
-                wish.set().map(it -> credential(it, internal(wish.mechanism()))));
+                alteration.user(),
+                alteration.mechanism().mechanismName(),
+                alteration.set().map(it -> credential(it, internal(alteration.mechanism()))));
     }
 
     private static String credential(
@@ -140,7 +144,7 @@ public record AlterUserScramCredentialsApi(ControllerClient controller, Authoriz
         }
     }
 
-    /** The same in the words of the class that knows how to count with it. */
+    /** Converts the admin API's mechanism to the class that Kafka's SCRAM implementation uses. */
     private static org.apache.kafka.common.security.scram.internals.ScramMechanism internal(ScramMechanism mechanism) {
         return org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(
                 mechanism.mechanismName());

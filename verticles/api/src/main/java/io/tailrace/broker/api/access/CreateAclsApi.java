@@ -25,9 +25,10 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * CreateAcls, key 30, versions 1 to 3 (KIP-140, KIP-290): new rules. Those that make no sense are refused one by one.
+ * CreateAcls, key 30, versions 1 to 3 (KIP-140, KIP-290): creates ACLs. An invalid one fails without affecting the
+ * others.
  *
- * @param hasRules whether rules count on this node
+ * @param hasRules true if this node has an authorizer
  */
 public record CreateAclsApi(ControllerClient controller, Authorizer authorizer, boolean hasRules)
         implements KafkaApi<CreateAclsRequestData> {
@@ -61,7 +62,7 @@ public record CreateAclsApi(ControllerClient controller, Authorizer authorizer, 
                         .toList()));
     }
 
-    /** As it was sent: {@link AclRules#check} has yet to judge it. */
+    /** Converts without validating; {@link AclRules#check} does that. */
     private static Acl acl(AclCreation asked) {
         return new Acl(
                 ResourceType.fromCode(asked.resourceType()),

@@ -33,7 +33,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * DeleteAcls, key 31, versions 1 to 3 (KIP-140, KIP-290): deletes the rules that match the filters, and returns them.
  *
- * @param hasRules whether rules count on this node
+ * @param hasRules true if this node has an authorizer
  */
 public record DeleteAclsApi(ControllerClient controller, Authorizer authorizer, boolean hasRules)
         implements KafkaApi<DeleteAclsRequestData> {
@@ -67,7 +67,7 @@ public record DeleteAclsApi(ControllerClient controller, Authorizer authorizer, 
                         outcome -> refused(outcome, count)));
     }
 
-    /** Whether the filter has a value that this node does not know, so that its meaning is unclear. */
+    /** Returns true if the filter has a value that this node does not know, so that its meaning is unclear. */
     private static boolean isUnknown(DeleteAclsFilter asked) {
         return ResourceType.fromCode(asked.resourceTypeFilter()) == ResourceType.UNKNOWN
                 || PatternType.fromCode(asked.patternTypeFilter()) == PatternType.UNKNOWN
@@ -86,7 +86,9 @@ public record DeleteAclsApi(ControllerClient controller, Authorizer authorizer, 
                 AclPermissionType.fromCode(asked.permissionType()));
     }
 
-    /** @param deleted for each filter that was not unknown */
+    /**
+     * @param deleted the deleted ACLs for each valid filter
+     */
     private static DeleteAclsResponseData response(List<DeleteAclsFilter> filters, List<List<Acl>> deleted) {
         DeleteAclsResponseData response = new DeleteAclsResponseData();
         Iterator<List<Acl>> next = deleted.iterator();

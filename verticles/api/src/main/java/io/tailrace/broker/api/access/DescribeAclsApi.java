@@ -20,9 +20,9 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * DescribeAcls, key 29, versions 1 to 3 (KIP-140, KIP-290): the rules that a filter means.
+ * DescribeAcls, key 29, versions 1 to 3 (KIP-140, KIP-290): returns the ACLs that match a filter.
  *
- * @param hasRules whether rules count on this node
+ * @param hasRules true if this node has an authorizer
  */
 public record DescribeAclsApi(MetadataView metadata, Authorizer authorizer, boolean hasRules)
         implements KafkaApi<DescribeAclsRequestData> {

@@ -59,26 +59,26 @@ public record DescribeClientQuotasApi(MetadataView metadata, Authorizer authoriz
                         Errors.UNSUPPORTED_VERSION, "There are no quotas for entities of the type " + type + "."));
             }
             if (type.isEmpty() || !types.add(type)) {
-                return Future.succeededFuture(
-                        refused(Errors.INVALID_REQUEST, "A filter names each type of entity once: '" + type + "'."));
+                return Future.succeededFuture(refused(
+                        Errors.INVALID_REQUEST, "A filter has an empty or repeated entity type: '" + type + "'."));
             }
-            if (!isSound(component)) {
+            if (!isValid(component)) {
                 return Future.succeededFuture(refused(
                         Errors.INVALID_REQUEST,
-                        "A match of the type " + component.matchType() + " has "
+                        "A match of the type " + component.matchType() + " must have "
                                 + (component.match() == null ? "a name." : "no name.")));
             }
         }
         return Future.succeededFuture(new DescribeClientQuotasResponseData()
                 .setEntries(quotas(metadata.image().access()).stream()
-                        .filter(it -> isMeant(it, request))
+                        .filter(it -> matches(it, request))
                         .sorted(Comparator.comparing(it -> it.entity().toString()))
                         .map(DescribeClientQuotasApi::entry)
                         .toList()));
     }
 
-    /** An exact match names an entity; the match of the default, and of all that are named, doesn't. */
-    private static boolean isSound(ComponentData filter) {
+    /** An exact match must have a name. The other match types must not. */
+    private static boolean isValid(ComponentData filter) {
         return switch (filter.matchType()) {
             case DescribeClientQuotasRequest.MATCH_TYPE_EXACT -> filter.match() != null;
             case DescribeClientQuotasRequest.MATCH_TYPE_DEFAULT, DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED ->
@@ -111,13 +111,13 @@ public record DescribeClientQuotasApi(MetadataView metadata, Authorizer authoriz
         return quotas;
     }
 
-    private static boolean isMeant(Quota quota, DescribeClientQuotasRequestData request) {
-        return request.components().stream().allMatch(it -> isMeant(quota, it))
+    private static boolean matches(Quota quota, DescribeClientQuotasRequestData request) {
+        return request.components().stream().allMatch(it -> matches(quota, it))
                 && (!request.strict()
                         || quota.entity().size() == request.components().size());
     }
 
-    private static boolean isMeant(Quota quota, ComponentData filter) {
+    private static boolean matches(Quota quota, ComponentData filter) {
         String name = quota.entity().get(filter.entityType());
         return name != null
                 && switch (filter.matchType()) {

@@ -24,7 +24,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
-/** DescribeUserScramCredentials, key 50, version 0 (KIP-554): which users there are, and how their passwords are kept; never anything to guess them by. */
+/**
+ * DescribeUserScramCredentials, key 50, version 0 (KIP-554): lists users with their SCRAM mechanisms and iteration
+ * counts. It never returns salts or keys.
+ */
 public record DescribeUserScramCredentialsApi(MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DescribeUserScramCredentialsRequestData> {
 

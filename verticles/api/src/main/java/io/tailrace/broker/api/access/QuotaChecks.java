@@ -21,15 +21,15 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 /** Validates the entities, names and values of quotas, as Kafka does. */
 final class QuotaChecks {
 
-    private static final Set<String> OF_CLIENTS = Set.of(
+    private static final Set<String> CLIENT_QUOTAS = Set.of(
             QuotaRules.PRODUCER_BYTE_RATE,
             QuotaRules.CONSUMER_BYTE_RATE,
             QuotaRules.REQUEST_PERCENTAGE,
             QuotaRules.CONTROLLER_MUTATION_RATE);
-    private static final Set<String> OF_ADDRESSES = Set.of(AddressQuotas.CONNECTION_CREATION_RATE);
+    private static final Set<String> ADDRESS_QUOTAS = Set.of(AddressQuotas.CONNECTION_CREATION_RATE);
 
-    /** The greatest whole number of each quota that must be one. */
-    private static final Map<String, Double> WHOLE = Map.of(
+    /** The quotas that must be integers, with their maximum values. */
+    private static final Map<String, Double> INTEGER_LIMITS = Map.of(
             QuotaRules.PRODUCER_BYTE_RATE, (double) Long.MAX_VALUE,
             QuotaRules.CONSUMER_BYTE_RATE, (double) Long.MAX_VALUE,
             AddressQuotas.CONNECTION_CREATION_RATE, (double) Integer.MAX_VALUE);
@@ -39,7 +39,7 @@ final class QuotaChecks {
 
     private QuotaChecks() {}
 
-    /** Whether the entry can be carried out. The name of a host is looked up, on a thread that may wait. */
+    /** Validates an entry. A host name is resolved on a worker thread. */
     static Future<Outcome> check(EntryData entry, Context context) {
         Outcome outcome = entityDefect(entry).or(() -> valueDefect(entry)).orElse(Outcome.ok());
         String host = names(entry).getOrDefault(ClientQuotaEntity.IP, QuotaEntity.EACH);
@@ -71,7 +71,7 @@ final class QuotaChecks {
     }
 
     private static Optional<Outcome> valueDefect(EntryData entry) {
-        Set<String> known = names(entry).containsKey(ClientQuotaEntity.IP) ? OF_ADDRESSES : OF_CLIENTS;
+        Set<String> known = names(entry).containsKey(ClientQuotaEntity.IP) ? ADDRESS_QUOTAS : CLIENT_QUOTAS;
         for (OpData op : entry.ops()) {
             if (op.remove()) {
                 continue;
@@ -83,7 +83,7 @@ final class QuotaChecks {
             if (!(op.value() > 0)) {
                 return Optional.of(invalid("The quota " + op.key() + " must be greater than 0."));
             }
-            Double highest = WHOLE.get(op.key());
+            Double highest = INTEGER_LIMITS.get(op.key());
             if (highest != null && (op.value() != Math.rint(op.value()) || op.value() > highest)) {
                 return Optional.of(invalid(
                         "The quota " + op.key() + " must be a whole number, at most " + highest.longValue() + "."));
@@ -92,7 +92,7 @@ final class QuotaChecks {
         return Optional.empty();
     }
 
-    /** By type; {@link QuotaEntity#EACH} for the default. */
+    /** Returns the entity's names by type, with {@link QuotaEntity#EACH} for the default entity. */
     static Map<String, String> names(EntryData entry) {
         Map<String, String> names = new HashMap<>();
         entry.entity()

@@ -9,7 +9,10 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** SaslAuthenticate, key 36, versions 0 to 2 (KIP-152): the tokens of the mechanism. As {@link SaslHandshakeApi}, answered by the listener. */
+/**
+ * SaslAuthenticate, key 36, versions 0 to 2 (KIP-152): carries the SASL tokens. Like {@link SaslHandshakeApi}, this
+ * class only advertises the API; the listener answers it.
+ */
 public final class SaslAuthenticateApi implements KafkaApi<SaslAuthenticateRequestData> {
 
     @Override

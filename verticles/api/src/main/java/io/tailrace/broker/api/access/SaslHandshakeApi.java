@@ -10,10 +10,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * SaslHandshake, key 17, versions 0 and 1: chooses a mechanism. This class only advertises the API; the listener answers it
- * ({@code ConnectionAuthenticator}).
+ * SaslHandshake, key 17, versions 0 and 1: chooses a mechanism. This class only advertises the API; the listener
+ * answers it ({@code ConnectionAuthenticator}).
  *
- * <p>After version 0 the tokens come as they are, not in SaslAuthenticate.
+ * <p>After a version 0 handshake, the client sends raw tokens instead of SaslAuthenticate requests.
  */
 public final class SaslHandshakeApi implements KafkaApi<SaslHandshakeRequestData> {
 

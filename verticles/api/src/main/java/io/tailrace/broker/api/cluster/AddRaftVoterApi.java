@@ -14,11 +14,12 @@ import org.apache.kafka.common.message.AddRaftVoterResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * AddRaftVoter (key 80, versions 0-1; KIP-853): a node that follows the metadata log votes in it from now on. {@code kafka-metadata-quorum.sh
- * add-controller} reads the node's id and directory from its properties and {@code meta.properties}.
+ * AddRaftVoter (key 80, versions 0-1; KIP-853): promotes an observer of the metadata log to a voter.
+ * {@code kafka-metadata-quorum.sh add-controller} reads the node's id and directory from its properties and
+ * {@code meta.properties}.
  *
- * <p>The listeners in the request are not looked at: nodes know each other's cluster addresses. It is always answered when the change is committed,
- * also where v1 would have it earlier.
+ * <p>The listeners in the request are ignored, because nodes know each other's cluster addresses. The response always
+ * waits until the change is committed, even if a v1 request asks for an earlier one.
  */
 public final class AddRaftVoterApi implements KafkaApi<AddRaftVoterRequestData> {
 

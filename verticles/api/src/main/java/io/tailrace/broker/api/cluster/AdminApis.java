@@ -34,9 +34,9 @@ public final class AdminApis {
     private AdminApis() {}
 
     /**
-     * What these APIs need of a node.
+     * The dependencies of the admin APIs.
      *
-     * @param check judges all that would be set on this node at run time, by what only the node knows
+     * @param check validates this node's complete dynamic configuration against its local state
      * @param autoCreateTopics {@code auto.create.topics.enable}
      */
     public record Node(

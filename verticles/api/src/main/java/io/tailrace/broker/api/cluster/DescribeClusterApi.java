@@ -18,8 +18,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * DescribeCluster (key 60, versions 0-2): the cluster's id, its controller and its nodes.
  *
- * <p>v1 names the kind of endpoint that the client expects (KIP-919); this one is a broker's. v2 can ask for fenced nodes too
- * (KIP-1073). The request needs no permission, but authorised operations need DESCRIBE on the cluster.
+ * <p>v1 names the kind of endpoint that the client expects (KIP-919); this one is a broker's. v2 can ask for fenced
+ * nodes too (KIP-1073). The request needs no permission, but authorized operations need DESCRIBE on the cluster.
  */
 public record DescribeClusterApi(MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DescribeClusterRequestData> {

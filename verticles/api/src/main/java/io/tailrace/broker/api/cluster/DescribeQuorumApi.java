@@ -28,9 +28,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * DescribeQuorum (key 55, versions 0-2): the nodes that keep the metadata log, their leader, and the position of each.
  *
- * <p>Kafka's clients ask it of partition 0 of {@code __cluster_metadata}; there is no such topic here, but a Raft group that stands for it:
- * its term is the leader epoch and its commit index the high watermark. v1 adds times of contact, v2 (KIP-853) directories, the nodes' listeners
- * and texts of errors. Where this node does not know how far another one is, it says -1.
+ * <p>Clients request partition 0 of {@code __cluster_metadata}. A Raft group stands in for that topic: its term is the
+ * leader epoch and its commit index the high watermark. v1 adds times of contact, v2 (KIP-853) directories, the nodes'
+ * listeners and texts of errors. An unknown position is reported as -1.
  *
  * @param quorum asks the leader of the log; on any thread, and never fails
  */
@@ -109,7 +109,7 @@ public record DescribeQuorumApi(MetadataView metadata, Supplier<Future<QuorumSta
                 .add(node(node, reachable.context())));
     }
 
-    /** The address by which the client can ask this node: as long as the quorum has no listener of its own, it is asked there too. */
+    /** Lists the node's client address, because the quorum has no listener of its own. */
     private static Node node(Reachable.Node node, RequestContext context) {
         Node described = new Node().setNodeId(node.id());
         described

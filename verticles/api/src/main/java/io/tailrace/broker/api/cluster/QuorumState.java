@@ -54,7 +54,7 @@ public record QuorumState(int leaderId, int term, long endIndex, List<Member> vo
         }
     }
 
-    /** One node, which is the whole quorum and has all there is. */
+    /** Returns the state of a quorum that consists of one node. */
     public static QuorumState alone(int nodeId, int term, long endIndex, long nowMs) {
         return new QuorumState(
                 nodeId, term, endIndex, List.of(new Member(nodeId, Uuid.ZERO_UUID, endIndex, nowMs)), List.of());

@@ -14,12 +14,12 @@ import org.apache.kafka.common.message.RemoveRaftVoterResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * RemoveRaftVoter (key 81, version 0; KIP-853): a node votes in the metadata log no longer, and goes on following it. A node that is gone for good is
- * taken out by UnregisterBroker instead, which has another one vote in its place.
+ * RemoveRaftVoter (key 81, version 0; KIP-853): demotes a voter of the metadata log to an observer. To remove a node
+ * permanently, use UnregisterBroker, which also promotes a replacement.
  */
 public final class RemoveRaftVoterApi implements KafkaApi<RemoveRaftVoterRequestData> {
 
-    /** The request has no time-out of its own; this is what the Java admin client waits for an answer. */
+    /** The request has no timeout, so this is the Java admin client's default request timeout. */
     private static final long TIMEOUT_MS = 30_000;
 
     private final VoteRequests votes;

@@ -17,11 +17,11 @@ import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** UnregisterBroker (key 64, version 0): a node that is gone for good is forgotten. */
+/** UnregisterBroker (key 64, version 0): removes a node from the cluster permanently. */
 public record UnregisterBrokerApi(ControllerClient controller, Authorizer authorizer)
         implements KafkaApi<UnregisterBrokerRequestData> {
 
-    /** The request has no time-out of its own; this is what the Java admin client waits for an answer. */
+    /** The request has no timeout, so this is the Java admin client's default request timeout. */
     private static final long TIMEOUT_MS = 30_000;
 
     @Override

@@ -17,8 +17,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * UnregisterController (key 94, version 0; KIP-1312): {@code kafka-metadata-quorum.sh remove-controller --unregister} sends it after it took a node's
- * vote. A node registers once, for all that it does, so its vote is all that is known of it as a controller, and nothing is left to remove then.
+ * UnregisterController (key 94, version 0; KIP-1312): {@code kafka-metadata-quorum.sh remove-controller --unregister}
+ * sends it after RemoveRaftVoter. Nodes have no separate controller registration, so this only checks that the node no
+ * longer votes.
  */
 public record UnregisterControllerApi(Supplier<Future<QuorumState>> quorum, Authorizer authorizer)
         implements KafkaApi<UnregisterControllerRequestData> {
@@ -34,10 +35,10 @@ public record UnregisterControllerApi(Supplier<Future<QuorumState>> quorum, Auth
         if (!new Permissions(authorizer, context).onCluster(AclOperation.ALTER)) {
             return Future.succeededFuture(response(Answer.refused(Errors.CLUSTER_AUTHORIZATION_FAILED)));
         }
-        return quorum.get().map(state -> response(judge(state, request.controllerId())));
+        return quorum.get().map(state -> response(validate(state, request.controllerId())));
     }
 
-    static Outcome judge(QuorumState state, int node) {
+    static Outcome validate(QuorumState state, int node) {
         if (isAmong(state.voters().stream(), node)) {
             return Outcome.refused(
                     Errors.INVALID_REQUEST,

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 record VoteRequests(MetadataView metadata, ControllerClient controller, Authorizer authorizer) {
 
     /**
-     * @param clusterId null if the client does not care
-     * @param votes whether the node is to vote from now on, or not
+     * @param clusterId null to skip the check
+     * @param votes true to add the node's vote, false to remove it
      */
     Future<Outcome> ask(
             RequestContext context,

@@ -21,8 +21,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * AlterConfigs (key 33, versions 0-2): the old way, which sets a resource's whole configuration; what is not in the request falls back to its
- * default. The Java client has dropped it; kafkajs, Sarama and librdkafka still send it. Loggers cannot be altered this way, as in Kafka.
+ * AlterConfigs (key 33, versions 0-2): the legacy API, which replaces a resource's whole configuration. Keys that the
+ * request omits return to their defaults. The Java client has dropped it; kafkajs, Sarama and librdkafka still send it.
+ * Loggers cannot be altered this way, as in Kafka.
  */
 public record AlterConfigsApi(ControllerClient controller, Authorizer authorizer, NodeSettings node)
         implements KafkaApi<AlterConfigsRequestData> {

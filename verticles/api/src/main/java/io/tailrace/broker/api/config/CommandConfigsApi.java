@@ -27,14 +27,15 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Passes configuration requests about a resource that Kafka does not have, the mirror or the backup, to it. The wrapped API gets all others.
+ * Routes config requests for a resource type that Kafka does not have, the mirror or the backup, to that feature. All
+ * other requests go to the wrapped API.
  *
- * <p>The state needs DESCRIBE_CONFIGS on the cluster. Commands need ALTER_CONFIGS and ALTER, because a mirror creates rules, and a restore can show any
- * topic under another name.
+ * <p>Reading the state needs DESCRIBE_CONFIGS on the cluster. Commands need ALTER_CONFIGS and ALTER, because a mirror
+ * creates ACLs, and a restore can expose any topic under another name.
  */
 public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource resource, Authorizer authorizer)
         implements KafkaApi<Q> {
-    /** Safe from any thread. Its futures never fail. */
+    /** The feature behind a resource type. Thread-safe; its futures never fail. */
     public interface Resource {
         byte type();
 
@@ -45,7 +46,7 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
                 IncrementalAlterConfigsRequestData request, boolean isFromNode);
     }
 
-    /** The API, wrapped if it is one of the two. */
+    /** Wraps DescribeConfigs and IncrementalAlterConfigs, and returns any other API unchanged. */
     public static <Q extends ApiMessage> KafkaApi<Q> around(KafkaApi<Q> api, Resource resource, Authorizer authorizer) {
         return api.key() == ApiKeys.DESCRIBE_CONFIGS || api.key() == ApiKeys.INCREMENTAL_ALTER_CONFIGS
                 ? new CommandConfigsApi<>(api, resource, authorizer)
@@ -104,7 +105,7 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
         return arguments;
     }
 
-    /** The response with these rows. */
+    /** Returns a DescribeConfigs response with one config entry for each row. */
     public static DescribeConfigsResponseData described(
             DescribeConfigsRequestData request, Outcome outcome, Collection<Map.Entry<String, String>> rows) {
         return new DescribeConfigsResponseData()
@@ -120,7 +121,7 @@ public record CommandConfigsApi<Q extends ApiMessage>(KafkaApi<Q> api, Resource 
                                 .toList())));
     }
 
-    /** The response to a command; the outcome's message is the report. */
+    /** Returns the response to a command; the outcome's message is the report. */
     public static IncrementalAlterConfigsResponseData reported(
             IncrementalAlterConfigsRequestData request, Outcome outcome) {
         AlterConfigsResource command = request.resources().iterator().next();

@@ -24,18 +24,18 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What the old and the new way to alter configurations have in common: each resource is allowed or refused on its own, the controller is
- * asked once for all that are allowed, and the answer has one outcome for each resource, in the order of the request.
+ * The common part of AlterConfigs and IncrementalAlterConfigs. It authorizes each resource separately, sends all valid
+ * ones to the controller in one request, and returns the outcomes in request order.
  *
- * @param elsewhere what alters a resource that the controller keeps nothing for
+ * @param elsewhere alters a resource that the controller does not store, such as a logger
  */
 record ConfigChanges(
         ControllerClient controller, Permissions sender, NodeSettings node, Function<Resource, Outcome> elsewhere) {
 
-    /** Alterations of configs have no time-out in the protocol; this is what the Java admin client waits for an answer. */
+    /** These requests have no timeout, so this is the Java admin client's default request timeout. */
     private static final long TIMEOUT_MS = 30_000;
 
-    /** A resource and what is to happen to it. */
+    /** A resource and its requested changes. */
     record Resource(byte typeId, String name, List<ConfigChange> changes) {
 
         ConfigResource.Type type() {
@@ -43,7 +43,7 @@ record ConfigChanges(
         }
     }
 
-    /** One outcome for each resource, in order. */
+    /** Applies the changes, and returns one outcome for each resource, in order. */
     Future<List<Outcome>> apply(List<Resource> resources, boolean replace, boolean validateOnly) {
         Map<ConfigResource, Integer> counts = new HashMap<>();
         resources.forEach(resource -> counts.merge(identity(resource), 1, Integer::sum));
@@ -53,7 +53,7 @@ record ConfigChanges(
                 .findFirst();
         return own.isEmpty()
                 ? apply(resources, counts, Optional.empty(), replace, validateOnly)
-                : judgeOwn(own.get(), replace)
+                : validateOwn(own.get(), replace)
                         .compose(outcome -> apply(
                                 resources,
                                 counts,
@@ -62,14 +62,18 @@ record ConfigChanges(
                                 validateOnly));
     }
 
-    /** The controller's word on single keys comes first, as it names them. */
-    private Future<Outcome> judgeOwn(Resource own, boolean replace) {
+    /**
+     * Validates a change of this node's own settings. The controller checks first, because its errors name the
+     * offending key.
+     */
+    private Future<Outcome> validateOwn(Resource own, boolean replace) {
         List<ConfigAlteration> alteration = List.of(new ConfigAlteration(
                 ConfigResources.target(own.type(), own.name()).orElseThrow(), own.changes()));
         return controller
                 .submit(new AlterConfigs(alteration, replace, true), TIMEOUT_MS)
                 .map(reply -> outcomes(alteration, reply).getFirst())
-                .compose(judged -> judged.isOk() ? node.judge(own.changes(), replace) : Future.succeededFuture(judged));
+                .compose(judged ->
+                        judged.isOk() ? node.validate(own.changes(), replace) : Future.succeededFuture(judged));
     }
 
     private Future<List<Outcome>> apply(

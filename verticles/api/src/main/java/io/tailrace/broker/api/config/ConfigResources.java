@@ -13,7 +13,7 @@ final class ConfigResources {
 
     private ConfigResources() {}
 
-    /** What the controller keeps for a kind of resource; empty for the kinds it keeps nothing for. */
+    /** Returns the controller's target for a resource, or empty if the controller stores no configs for its type. */
     static Optional<ConfigTarget> target(ConfigResource.Type type, String name) {
         return switch (type) {
             case TOPIC -> Optional.of(ConfigTarget.topic(name));
@@ -24,7 +24,10 @@ final class ConfigResources {
         };
     }
 
-    /** NONE if the sender may do this ({@code DESCRIBE_CONFIGS} or {@code ALTER_CONFIGS}) with the resource. */
+    /**
+     * Returns NONE if the sender may perform the operation ({@code DESCRIBE_CONFIGS} or {@code ALTER_CONFIGS}) on the
+     * resource.
+     */
     static Errors denial(Permissions sender, AclOperation operation, ConfigResource.Type type, String name) {
         return switch (type) {
             case TOPIC -> sender.onTopic(operation, name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;

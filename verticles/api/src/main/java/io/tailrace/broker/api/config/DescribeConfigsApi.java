@@ -39,12 +39,12 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * DescribeConfigs (key 32, versions 1-4): every configuration key of a resource, with its value, where that comes from, and on request all
- * the places where it is set (KIP-226) and its documentation (v3+, KIP-569).
+ * DescribeConfigs (key 32, versions 1-4): every configuration key of a resource, with its value, where that comes from,
+ * and on request all the places where it is set (KIP-226) and its documentation (v3+, KIP-569).
  *
- * <p>Kinds: topics; this node, or with an empty name what was set for all nodes; this node's loggers (KIP-412); groups and client metrics
- * subscriptions, which need not exist (KIP-848, KIP-714). Another node's keys are asked of that node. No keys named, or null, means all.
- * A resource that is asked for several times is described once, as first asked for.
+ * <p>Kinds: topics; this node, or with an empty name what was set for all nodes; this node's loggers (KIP-412); groups
+ * and client metrics subscriptions, which need not exist (KIP-848, KIP-714). Clients must ask each node for its own
+ * keys. An empty or null key list means all keys. A repeated resource is described once, for its first entry.
  */
 public record DescribeConfigsApi(
         MetadataView metadata, Authorizer authorizer, NodeProperties node, LoggerLevels loggers)
@@ -55,13 +55,16 @@ public record DescribeConfigsApi(
         return ApiKeys.DESCRIBE_CONFIGS;
     }
 
-    /** The heap for one resource while the response is built: its request, its result, and its entry among the described ones. */
+    /**
+     * The estimated heap size of one resource while the response is built: its request entry, its result and its set
+     * entry.
+     */
     private static final long RESOURCE_BYTES = 200;
 
-    /** A key with its value, its source and a synonym or two. */
+    /** The estimated heap size of a key with its value, its source and one or two synonyms. */
     private static final long KEY_BYTES = 400;
 
-    /** The place of a key in the list of a resource that is configured as no other is. */
+    /** The heap size of one list slot. Each distinct set of overrides needs its own list. */
     private static final long PLACE_BYTES = 16;
 
     /** Topics and groups with equal settings share their entries, and so cost little more than their names. */

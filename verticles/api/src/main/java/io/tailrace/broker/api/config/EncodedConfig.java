@@ -10,8 +10,8 @@ import org.apache.kafka.common.protocol.Writable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of DescribeConfigs that many resources of one answer have: it is encoded when the first of them is written, and copied for the others.
- * An answer about ten thousand topics has a third of a million entries, which would keep an event loop busy for a second.
+ * A DescribeConfigs entry that caches its encoding, because many resources of one response share it. A response about
+ * 10,000 topics has a third of a million entries, and encoding each would block an event loop for a second.
  */
 final class EncodedConfig extends DescribeConfigsResourceResult {
 
@@ -27,7 +27,7 @@ final class EncodedConfig extends DescribeConfigsResourceResult {
         out.writeByteArray(encoded(version));
     }
 
-    /** An answer is written in one version only. */
+    /** The cache ignores the version, because a response is written in only one. */
     private byte[] encoded(short version) {
         byte[] known = encoded;
         if (known == null) {

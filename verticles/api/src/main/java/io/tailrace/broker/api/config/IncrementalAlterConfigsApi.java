@@ -24,10 +24,11 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * IncrementalAlterConfigs (key 44, versions 0-1; KIP-339): sets and removes single keys, appends to lists and takes out of them.
+ * IncrementalAlterConfigs (key 44, versions 0-1; KIP-339): sets and removes single keys, and appends to or subtracts
+ * from lists.
  *
- * <p>All changes to one resource happen, or none. Loggers of this node are altered here, at once and until the process ends (KIP-412); all
- * else is the controller's.
+ * <p>All changes to one resource happen, or none. Loggers of this node are altered here, at once and until the process
+ * ends (KIP-412); the controller handles all other resources.
  */
 public record IncrementalAlterConfigsApi(
         ControllerClient controller, Authorizer authorizer, NodeSettings node, LoggerLevels loggers)

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.LoggerFactory;
 
-/** The loggers of Logback. Kafka's level FATAL, which Logback has not, is ERROR here. */
+/** Exposes Logback's loggers. Logback has no level FATAL, so that maps to ERROR. */
 public final class LogbackLevels implements LoggerLevels {
 
     private static final String ROOT = "root";
@@ -31,7 +31,7 @@ public final class LogbackLevels implements LoggerLevels {
         this.context = context;
     }
 
-    /** The levels of this process's loggers; none at all if another library than Logback does the logging. */
+    /** Returns the levels of this process's loggers; none at all if another library than Logback does the logging. */
     public static LoggerLevels ofThisProcess() {
         return new LogbackLevels(
                 LoggerFactory.getILoggerFactory() instanceof LoggerContext found ? found : new LoggerContext());

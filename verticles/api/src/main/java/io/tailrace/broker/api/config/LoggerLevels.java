@@ -4,21 +4,21 @@ package io.tailrace.broker.api.config;
 import io.tailrace.cluster.metadata.Outcome;
 import java.util.SortedMap;
 
-/** The levels of this process's loggers, as a resource that can be described and altered (KIP-412). Safe from any thread. */
+/** The levels of this process's loggers, as a resource that can be described and altered (KIP-412). Thread-safe. */
 public interface LoggerLevels {
 
-    /** The level in force of every logger there is, the root logger as {@code root}. */
+    /** Returns the level in force of every logger there is, the root logger as {@code root}. */
     SortedMap<String, String> levels();
 
-    /** Whether {@link #set} would do. */
+    /** Validates the arguments of {@link #set}. */
     Outcome checkSet(String logger, String level);
 
-    /** Sets a level until the process ends; allowed by {@link #checkSet} before. */
+    /** Sets a level until the process ends. Call {@link #checkSet} first. */
     void set(String logger, String level);
 
-    /** Whether {@link #unset} would do. */
+    /** Validates the argument of {@link #unset}. */
     Outcome checkUnset(String logger);
 
-    /** Lets the logger follow its parent again; allowed by {@link #checkUnset} before. */
+    /** Makes a logger inherit its parent's level again. Call {@link #checkUnset} first. */
     void unset(String logger);
 }

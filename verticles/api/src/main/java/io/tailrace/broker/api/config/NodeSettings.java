@@ -17,10 +17,10 @@ import java.util.function.Function;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * The settings of this node that are to change while it runs. The controller judges each key and value; whether this node can go on with all of
- * them together depends on its files, its ports and what it was started with, which only the node knows.
+ * Validates dynamic changes to this node's own settings. The controller checks each key and value. Only the node can
+ * check whether the result works with its files, ports and static configuration.
  *
- * @param check judges all that would be set on this node at run time
+ * @param check validates this node's complete dynamic configuration
  */
 public record NodeSettings(
         NodeProperties properties, MetadataView metadata, Function<Map<String, String>, Future<Outcome>> check) {
@@ -30,8 +30,12 @@ public record NodeSettings(
                 && resource.name().equals(Integer.toString(properties.nodeId()));
     }
 
-    /** @param replace whether all that is set now goes */
-    Future<Outcome> judge(List<ConfigChange> changes, boolean replace) {
+    /**
+     * Validates the configuration that would result from these changes.
+     *
+     * @param replace true if the changes replace all current dynamic settings
+     */
+    Future<Outcome> validate(List<ConfigChange> changes, boolean replace) {
         ClusterImage image = metadata.image();
         Map<String, String> after =
                 new HashMap<>(replace ? Map.of() : image.configs(ConfigTarget.broker(properties.nodeId())));

@@ -36,21 +36,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fetch, key 1, versions 4 to 18.
  *
- * <p>Long poll: the response leaves when all partitions together have {@code minBytes}, an error occurs, or {@code maxWaitMs} has
- * passed. The first batch is sent whole even if it exceeds the requested size (KIP-74), and from its beginning even if the offset
- * is in its middle. Version 7 adds sessions (KIP-227), 9 leader epochs (KIP-320), 12 divergence (KIP-595), 13 topic ids
- * (KIP-516), 16 the current leader's address (KIP-951). Only read_committed consumers get the aborted transactions, sorted by
- * first offset.
+ * <p>Long poll: the response leaves when all partitions together have {@code minBytes}, an error occurs, or
+ * {@code maxWaitMs} has passed. The first batch is sent whole even if it exceeds the requested size (KIP-74), and from
+ * its beginning even if the offset is in its middle. Version 7 adds sessions (KIP-227), 9 leader epochs (KIP-320), 12
+ * divergence (KIP-595), 13 topic ids (KIP-516), 16 the current leader's address (KIP-951). Only read_committed
+ * consumers get the aborted transactions, sorted by first offset.
  *
- * <p>Records are sent as they are stored, with zstd in every version, since clients may support it in an old one. Followers do
- * not use this API: a request from a replica is rejected as not authorised.
+ * <p>Records are sent as they are stored, with zstd in every version, since clients may support it in an old one.
+ * Followers do not use this API: a request from a replica is rejected as not authorized.
  *
- * <p>From version 11 (KIP-392), if the operator enabled it, a consumer that names its rack is redirected to an in-sync replica
- * there, at once and without records. A follower serves the records that it knows to be committed. A request for records that a
- * node does not have yet waits.
+ * <p>From version 11 (KIP-392), if the operator enabled it, a consumer that names its rack is redirected to an in-sync
+ * replica there, at once and without records. A follower serves the records that it knows to be committed. A request
+ * for records that a node does not have yet waits.
  *
- * @param maxBytes most bytes of one answer ({@code fetch.max.bytes})
- * @param sendingNode this node, if it sends consumers to replicas in their rack
+ * @param maxBytes the maximum size of one response ({@code fetch.max.bytes})
+ * @param sendingNode this node's id if it redirects consumers to replicas in their rack, otherwise empty
  */
 public record FetchApi(
         Bus bus,
@@ -67,7 +67,10 @@ public record FetchApi(
     private static final int FIRST_WITH_ENDPOINTS = 16;
     private static final byte READ_COMMITTED = 1;
 
-    /** A partition of a session in a fetch: its place in the read of its shard, the result, the answer. */
+    /**
+     * The estimated heap size of one session partition during a fetch: its read request, its result and its response
+     * entry.
+     */
     private static final long PARTITION_BYTES = 250;
 
     @Override
@@ -75,7 +78,9 @@ public record FetchApi(
         return ApiKeys.FETCH;
     }
 
-    /** A session's partitions are not in the request; those of the request are paid for with it. */
+    /**
+     * Charges for the session's partitions, which the request omits. Those in the request are charged with the request.
+     */
     @Override
     public long answerBytes(RequestContext context, FetchRequestData request) {
         return PARTITION_BYTES * sessions.sizeOf(request.sessionId());
@@ -98,14 +103,14 @@ public record FetchApi(
                 Math.min(request.maxBytes(), maxBytes),
                 plan.positions().size());
         ask(context, request, plan, image, exchange);
-        Elsewhere elsewhere = context.apiVersion() >= FIRST_WITH_RACKS ? elsewhere(request, plan, image) : NOWHERE;
+        Redirects redirects = context.apiVersion() >= FIRST_WITH_RACKS ? redirects(request, plan, image) : NO_REDIRECTS;
         if (context.apiVersion() >= FIRST_WITH_RACKS) {
             exchange.acceptAnyReplica();
         }
-        int minBytes = elsewhere.any() ? 0 : request.minBytes();
+        int minBytes = redirects.any() ? 0 : request.minBytes();
         Future<Read.Result[]> results = exchange.run(Math.min(minBytes, Math.min(request.maxBytes(), maxBytes)));
         context.longPoll().onEnd(exchange::endWaiting);
-        return results.map(found -> fill(context, response, plan, image, elsewhere.apply(found), elsewhere));
+        return results.map(found -> fill(context, response, plan, image, redirects.apply(found), redirects));
     }
 
     private void ask(
@@ -137,8 +142,8 @@ public record FetchApi(
         }
     }
 
-    /** By position of the plan: the replica that the reader is sent to, or -1. */
-    private record Elsewhere(int[] replicas, boolean any) {
+    /** The preferred read replica for each position of the plan, or -1 if the consumer is not redirected. */
+    private record Redirects(int[] replicas, boolean any) {
 
         int replica(int position) {
             return replicas.length == 0 ? -1 : replicas[position];
@@ -163,11 +168,11 @@ public record FetchApi(
         }
     }
 
-    private static final Elsewhere NOWHERE = new Elsewhere(new int[0], false);
+    private static final Redirects NO_REDIRECTS = new Redirects(new int[0], false);
 
-    private Elsewhere elsewhere(FetchRequestData request, FetchPlan plan, ClusterImage image) {
+    private Redirects redirects(FetchRequestData request, FetchPlan plan, ClusterImage image) {
         if (sendingNode.isEmpty() || request.rackId().isEmpty()) {
-            return NOWHERE;
+            return NO_REDIRECTS;
         }
         boolean any = false;
         int[] replicas = new int[plan.positions().size()];
@@ -186,7 +191,7 @@ public record FetchApi(
                             .orElse(-1);
             any |= replicas[i] >= 0;
         }
-        return any ? new Elsewhere(replicas, true) : NOWHERE;
+        return any ? new Redirects(replicas, true) : NO_REDIRECTS;
     }
 
     private static @Nullable TopicImage topic(ClusterImage image, FetchTarget target) {
@@ -212,13 +217,13 @@ public record FetchApi(
             FetchPlan plan,
             ClusterImage image,
             Read.Result[] results,
-            Elsewhere elsewhere) {
+            Redirects redirects) {
         boolean[] told = plan.told(results);
         CurrentLeaders leaders = new CurrentLeaders(image, context);
         FetchTarget previous = null;
         List<PartitionData> partitions = List.of();
         for (int i = 0; i < results.length; i++) {
-            if (told[i] || elsewhere.replica(i) >= 0) {
+            if (told[i] || redirects.replica(i) >= 0) {
                 FetchTarget target = plan.positions().get(i).target();
                 if (previous == null || !target.isSameTopic(previous)) {
                     previous = target;
@@ -230,7 +235,7 @@ public record FetchApi(
                                     .setPartitions(partitions));
                 }
                 PartitionData answer = answer(context, image, target, results[i], leaders);
-                answer.setPreferredReadReplica(elsewhere.replica(i));
+                answer.setPreferredReadReplica(redirects.replica(i));
                 partitions.add(answer);
             }
         }

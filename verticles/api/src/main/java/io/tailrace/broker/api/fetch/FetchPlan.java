@@ -7,7 +7,7 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What one request fetches, and how its session, if it has one, wants the answer. */
+/** The partitions that one request fetches, and the session that decides which of them go into the response. */
 public final class FetchPlan {
 
     private final Errors error;
@@ -35,7 +35,7 @@ public final class FetchPlan {
         return new FetchPlan(Errors.NONE, session, true, session.positions());
     }
 
-    /** The error of the session, for the whole response. */
+    /** Returns the error of the session, for the whole response. */
     public Errors error() {
         return error;
     }
@@ -44,7 +44,7 @@ public final class FetchPlan {
         return session == null ? FetchSessions.NO_SESSION : session.id();
     }
 
-    /** In the order in which they are to be served. */
+    /** Returns the positions in the order in which they are served. */
     public List<ReaderPosition> positions() {
         return positions;
     }

@@ -46,7 +46,10 @@ final class FetchSession {
         return size;
     }
 
-    /** Takes the next request's epoch if it is the expected one. Epochs wrap to 1: 0 opens a session and -1 closes it. */
+    /**
+     * Returns true if this is the epoch of the next request. Epochs wrap around to 1, because 0 opens a session and -1
+     * closes it.
+     */
     synchronized boolean isAt(int epoch) {
         return epoch == nextEpoch;
     }
@@ -84,7 +87,7 @@ final class FetchSession {
         return new ArrayList<>(positions.values());
     }
 
-    /** Moves those that gave data behind those that did not, so that none starves when an answer is full. */
+    /** Moves the partitions that returned data to the end, so that none starves when responses are full. */
     synchronized void served(List<ReaderPosition> gaveData) {
         for (ReaderPosition position : gaveData) {
             if (positions.remove(position.target(), position)) {

@@ -15,14 +15,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The incremental fetch sessions of a node (KIP-227). A consumer opens one with epoch 0, continues with 1, 2, ..., and closes it
- * with -1. Requests and responses in a session contain only the partitions that changed.
+ * The incremental fetch sessions of a node (KIP-227). A consumer opens one with epoch 0, continues with 1, 2, ..., and
+ * closes it with -1. Requests and responses in a session contain only the partitions that changed.
  *
- * <p>The number of sessions and of their partitions is limited. When all slots are taken, a new session replaces one that was
- * unused for two minutes, or else a smaller one: large sessions save the most. A consumer without a session uses full fetches.
- * One that has lost its session gets FETCH_SESSION_ID_NOT_FOUND and starts with a full fetch, so it skips nothing.
+ * <p>The number of sessions and of their partitions is limited. When all slots are taken, a new session replaces one
+ * that was unused for two minutes, or else a smaller one: large sessions save the most. A consumer without a session
+ * uses full fetches. One that has lost its session gets FETCH_SESSION_ID_NOT_FOUND and starts with a full fetch, so it
+ * skips nothing.
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class FetchSessions {
 
@@ -32,32 +33,32 @@ public final class FetchSessions {
     private static final int OPENING_EPOCH = 0;
     private static final long EVICTION_MS = 120_000;
 
-    /** A position, its target, their entry in the map. */
+    /** The estimated heap size of a session partition: its position, its target and its map entry. */
     private static final long PARTITION_BYTES = 160;
 
     private final int slots;
-    private final long mostPartitions;
+    private final long maxPartitions;
     private final IntSupplier ids;
     private final Map<Integer, FetchSession> sessions = new HashMap<>();
 
     /**
-     * @param slots most sessions at once; 0 for none
-     * @param mostPartitions the limit for all sessions together; a consumer that would exceed it gets no session, or loses its
-     *     session
+     * @param slots the maximum number of sessions; 0 for none
+     * @param maxPartitions the limit for all sessions together; a consumer that would exceed it gets no session, or
+     *     loses its session
      * @param ids random numbers for new sessions, so that clients cannot guess each other's ids
      */
-    public FetchSessions(int slots, long mostPartitions, IntSupplier ids) {
+    public FetchSessions(int slots, long maxPartitions, IntSupplier ids) {
         this.slots = slots;
-        this.mostPartitions = mostPartitions;
+        this.maxPartitions = maxPartitions;
         this.ids = ids;
     }
 
-    /** How many partitions an eighth of the heap holds. */
+    /** Returns the number of session partitions that fit into an eighth of the heap. */
     public static long partitionsThatFit() {
         return Runtime.getRuntime().maxMemory() / 8 / PARTITION_BYTES;
     }
 
-    /** What the request fetches. */
+    /** Opens, advances or closes the request's session, and returns the partitions to fetch. */
     public FetchPlan begin(FetchRequestData request, boolean byTopicId, long nowMs) {
         if (request.sessionEpoch() == CLOSING_EPOCH || request.sessionEpoch() == OPENING_EPOCH) {
             remove(request.sessionId());
@@ -88,19 +89,18 @@ public final class FetchSessions {
         return FetchPlan.incremental(session);
     }
 
-    /** How many sessions there are. */
     public synchronized int size() {
         return sessions.size();
     }
 
-    /** How many partitions a session has; 0 if there is none of this id. */
+    /** Returns how many partitions a session has; 0 if there is none of this id. */
     public int sizeOf(int sessionId) {
         FetchSession session = sessionId == NO_SESSION ? null : find(sessionId);
         return session == null ? 0 : session.size();
     }
 
     private synchronized boolean isOverfull() {
-        return partitions() > mostPartitions;
+        return partitions() > maxPartitions;
     }
 
     private long partitions() {
@@ -136,7 +136,7 @@ public final class FetchSessions {
     }
 
     private synchronized Optional<FetchSession> add(boolean byTopicId, int size, long nowMs) {
-        if (slots == 0 || size > mostPartitions || isFullFor(size) && !(evict(size, nowMs) && !isFullFor(size))) {
+        if (slots == 0 || size > maxPartitions || isFullFor(size) && !(evict(size, nowMs) && !isFullFor(size))) {
             return Optional.empty();
         }
         int id = ids.getAsInt();
@@ -149,10 +149,13 @@ public final class FetchSessions {
     }
 
     private boolean isFullFor(int size) {
-        return sessions.size() >= slots || partitions() + size > mostPartitions;
+        return sessions.size() >= slots || partitions() + size > maxPartitions;
     }
 
-    /** Looks at every session, but only when a new one comes and all slots are taken. */
+    /**
+     * Evicts an idle session, or one that is smaller than the new one. It scans all sessions, but runs only when the
+     * cache is full.
+     */
     private boolean evict(int newSize, long nowMs) {
         FetchSession oldest = sessions.values().stream()
                 .min(Comparator.comparingLong(FetchSession::lastUsedMs))

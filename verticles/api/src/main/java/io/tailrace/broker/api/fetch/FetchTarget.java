@@ -4,14 +4,14 @@ package io.tailrace.broker.api.fetch;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A partition as a fetch names it: by topic id from version 13 on, by topic name before.
+ * A partition in a fetch request: by topic id from version 13 on, and by topic name before.
  *
- * @param topicId zero if named
- * @param topic empty if identified
+ * @param topicId zero if the request uses names
+ * @param topic empty if the request uses ids
  */
 public record FetchTarget(Uuid topicId, String topic, int partition) {
 
-    /** Whether two targets are of one topic, and so belong under one heading of the response. */
+    /** Returns true if both targets have the same topic, and so share a topic entry in the response. */
     public boolean isSameTopic(FetchTarget other) {
         return topicId.equals(other.topicId) && topic.equals(other.topic);
     }

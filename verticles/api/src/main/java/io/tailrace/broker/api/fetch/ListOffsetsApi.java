@@ -32,13 +32,14 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * ListOffsets, key 2, versions 1 to 11.
  *
- * <p>By timestamp: the first record at or after it, in offset order. Special timestamps: -1 the end (the last stable offset for
- * committed readers), -2 the start, -3 the record with the greatest timestamp (from 7, KIP-734), -4 the local start, which equals
- * -2 here (from 8, KIP-405). Nothing is tiered, so -5 (the tiered end, from 9) and -6 (the start of pending uploads, from 11)
- * return -1. A special timestamp that the version does not know is UNSUPPORTED_VERSION. A partition named twice is
- * INVALID_REQUEST. Leader epochs are checked from 4 on (KIP-320). Until a new leader knows its high watermark, it answers only
- * for the start; all else waits briefly, then gets OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is
- * not needed: nothing waits for a remote store.
+ * <p>By timestamp: the first record at or after it, in offset order. Special timestamps: -1 the end (the last stable
+ * offset for committed readers), -2 the start, -3 the record with the greatest timestamp (from 7, KIP-734), -4 the
+ * local start, which equals -2 here (from 8, KIP-405). Nothing is tiered, so -5 (the tiered end, from 9) and -6 (the
+ * start of pending uploads, from 11) return -1. A special timestamp that the version does not know is
+ * UNSUPPORTED_VERSION. A partition named twice is INVALID_REQUEST. Leader epochs are checked from 4 on (KIP-320). Until
+ * a new leader knows its high watermark, it answers only for the start; all else waits briefly, then gets
+ * OFFSET_NOT_AVAILABLE (from 5, KIP-207; LEADER_NOT_AVAILABLE before). The timeout of version 10 is not needed: nothing
+ * waits for a remote store.
  */
 public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<ListOffsetsRequestData> {
@@ -113,14 +114,14 @@ public record ListOffsetsApi(Bus bus, MetadataView metadata, Authorizer authoriz
         answer.setErrorCode(named(error).code()).setTimestamp(-1).setOffset(-1).setLeaderEpoch(-1);
     }
 
-    /** Clients older than OFFSET_NOT_AVAILABLE (KIP-207) know another retriable error. */
+    /** Maps OFFSET_NOT_AVAILABLE (KIP-207) to another retriable error for clients that do not know it. */
     private static Errors errorFor(Errors error, short version) {
         return error == Errors.OFFSET_NOT_AVAILABLE && version < FIRST_WITH_OFFSET_NOT_AVAILABLE
                 ? Errors.LEADER_NOT_AVAILABLE
                 : named(error);
     }
 
-    /** This API knows topics by name only. */
+    /** Maps UNKNOWN_TOPIC_ID, because this API identifies topics by name. */
     private static Errors named(Errors error) {
         return error == Errors.UNKNOWN_TOPIC_ID ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error;
     }

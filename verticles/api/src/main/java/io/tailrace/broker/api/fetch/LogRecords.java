@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Optional;
 
-/** What a log read found, on its way to a socket: files by sendfile, memory as it is. */
+/** The records of a log read, for a fetch response. File regions are sent with sendfile, and buffers without a copy. */
 public record LogRecords(LogRead.Records found) implements SlicedRecords {
 
     @Override
@@ -27,7 +27,7 @@ public record LogRecords(LogRead.Records found) implements SlicedRecords {
                     if (channel.isPresent()) {
                         sink.file(channel.get(), part.position(), part.sizeBytes());
                     } else {
-                        sink.bytes(copy(part)); // a disk that is no real one
+                        sink.bytes(copy(part)); // a simulated disk has no channel
                     }
                 }
             }

@@ -7,16 +7,21 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import java.util.OptionalInt;
 
 /**
- * Which replica a consumer is to read from (KIP-392): one in its rack, if the leader is in another. Only in-sync ones, since they are at most
- * {@code replica.lag.time.max.ms} behind; of several the one after the leader in the order of replicas, so that partitions spread.
+ * Chooses a consumer's preferred read replica (KIP-392): one in the consumer's rack, if the leader is in another. Only
+ * in-sync replicas qualify, because they lag by at most {@code replica.lag.time.max.ms}. Among several it takes the
+ * next one after the leader in the replica list, which spreads the partitions.
  *
- * <p>Kafka's RackAwareReplicaSelector takes the one that has most; an in-sync one here lets a reader wait that is ahead of it.
+ * <p>Kafka's RackAwareReplicaSelector takes the most caught-up replica instead. That is not needed here, because a
+ * follower lets a fetch wait until it has the records.
  */
 public final class ReadReplicas {
 
     private ReadReplicas() {}
 
-    /** @return empty if the leader is to be read, or this node does not lead */
+    /**
+     * Returns the replica to redirect to, or empty if the consumer should read from the leader or this node does not
+     * lead.
+     */
     public static OptionalInt preferred(ClusterImage image, PartitionImage partition, int nodeId, String rack) {
         if (rack.isEmpty() || partition.leader() != nodeId || isIn(rack, nodeId, image)) {
             return OptionalInt.empty();

@@ -18,7 +18,7 @@ public final class ReaderPosition {
     private @Nullable PartitionKey key;
     private Read.@Nullable Part part;
     private long sentHighWatermark = -1;
-    private long toldLogStartOffset = -1;
+    private long sentLogStartOffset = -1;
 
     ReaderPosition(FetchTarget target, FetchPartition wanted) {
         this.target = target;
@@ -37,7 +37,7 @@ public final class ReaderPosition {
         part = null;
     }
 
-    /** What to ask the shard; the same instance as last time, if nothing changed. */
+    /** Returns the read request for the shard. Reuses the previous instance if nothing has changed. */
     public Read.Part part(PartitionKey of) {
         if (part == null || key == null || !key.equals(of)) {
             key = of;
@@ -47,17 +47,17 @@ public final class ReaderPosition {
     }
 
     /**
-     * Whether an incremental response must include this partition; notes what is sent. The first result after an error is always
-     * included, so the consumer sees that the error is over.
+     * Returns true if an incremental response must include this partition; notes what is sent. The first result after
+     * an error is always included, so the consumer sees that the error is over.
      */
     boolean isNews(Read.Result result) {
         boolean news = !result.records().isEmpty()
                 || result.diverging() != null
                 || result.error() != Errors.NONE
                 || result.highWatermark() != sentHighWatermark
-                || result.logStartOffset() != toldLogStartOffset;
+                || result.logStartOffset() != sentLogStartOffset;
         sentHighWatermark = result.error() == Errors.NONE ? result.highWatermark() : -1;
-        toldLogStartOffset = result.logStartOffset();
+        sentLogStartOffset = result.logStartOffset();
         return news;
     }
 }

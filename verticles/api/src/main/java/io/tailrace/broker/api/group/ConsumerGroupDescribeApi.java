@@ -20,9 +20,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * ConsumerGroupDescribe, key 69, versions 0 and 1 (KIP-848).
  *
- * <p>Consumer groups only. For other ids the response has GROUP_ID_NOT_FOUND, and tools send DescribeGroups next. If the client may not
- * describe a topic of the group, the response has TOPIC_AUTHORIZATION_FAILED and no members. From version 1 on it has the protocol of each
- * member (KIP-1099).
+ * <p>Consumer groups only. For other ids the response has GROUP_ID_NOT_FOUND, and tools send DescribeGroups next. If
+ * the client may not describe a topic of the group, the response has TOPIC_AUTHORIZATION_FAILED and no members. From
+ * version 1 on it has the protocol of each member (KIP-1099).
  */
 public final class ConsumerGroupDescribeApi implements KafkaApi<ConsumerGroupDescribeRequestData> {
 

@@ -17,9 +17,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * DescribeGroups, key 15, versions 0 to 6.
  *
- * <p>Classic groups only. A missing group is in state Dead without an error before version 6, and GROUP_ID_NOT_FOUND with a
- * message from then on (KIP-1043). Members' metadata and assignments are returned only for a stable group. Authorised operations
- * from version 3, instance ids from version 4 on.
+ * <p>Classic groups only. A missing group is in state Dead without an error before version 6, and GROUP_ID_NOT_FOUND
+ * with a message from then on (KIP-1043). Members' metadata and assignments are returned only for a stable group.
+ * Authorized operations from version 3, instance ids from version 4 on.
  */
 public final class DescribeGroupsApi implements KafkaApi<DescribeGroupsRequestData> {
 

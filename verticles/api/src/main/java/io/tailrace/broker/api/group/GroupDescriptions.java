@@ -20,8 +20,8 @@ import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * The steps that all APIs for describing groups share. It checks authorization, asks each coordinator, orders the descriptions,
- * and adds the authorised operations.
+ * The steps that all APIs for describing groups share. It checks authorization, asks each coordinator, orders the
+ * descriptions, and adds the authorized operations.
  */
 public record GroupDescriptions(GroupCoordinators groups, Authorizer authorizer) {
 

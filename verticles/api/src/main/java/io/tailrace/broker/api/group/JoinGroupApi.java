@@ -18,9 +18,10 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * JoinGroup, key 11, versions 0 to 9.
  *
- * <p>The response comes when the rebalance has a new generation, after the rebalance timeout at the latest. Version 0 has no rebalance timeout and
- * uses the session timeout. From version 4 on a new member gets its id first (KIP-394), from 5 on there are static members (KIP-345), and from 9
- * on a static leader that returns keeps the assignment (KIP-814). The reason (8 on, KIP-800) is not kept.
+ * <p>The response comes when the rebalance has a new generation, after the rebalance timeout at the latest. Version 0
+ * has no rebalance timeout and uses the session timeout. From version 4 on a new member gets its id first (KIP-394),
+ * from 5 on there are static members (KIP-345), and from 9 on a static leader that returns keeps the assignment
+ * (KIP-814). The reason (8 on, KIP-800) is not kept.
  */
 public record JoinGroupApi(GroupCoordinators groups, MemberConnections connections, Authorizer authorizer)
         implements KafkaApi<JoinGroupRequestData> {

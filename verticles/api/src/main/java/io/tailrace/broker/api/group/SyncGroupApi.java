@@ -36,7 +36,10 @@ public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) impl
     /** The version of the request that {@link #takeOver} builds, and of the group description inside it. */
     public static final short TAKE_OVER_VERSION = 5;
 
-    /** The request by which a node gives an empty group these members. Earlier releases reject it with UNKNOWN_MEMBER_ID. */
+    /**
+     * Returns the request by which a node gives an empty group these members. Earlier releases reject it with
+     * UNKNOWN_MEMBER_ID.
+     */
     public static SyncGroupRequestData takeOver(DescribedGroup original) {
         return new SyncGroupRequestData()
                 .setGroupId(original.groupId())
@@ -76,8 +79,8 @@ public record SyncGroupApi(GroupCoordinators groups, Authorizer authorizer) impl
     }
 
     /**
-     * The rebalance ended with the former coordinator, so members have to join again. Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here, and
-     * fail on it.
+     * The rebalance ended with the former coordinator, so members have to join again. Clients do not expect
+     * COORDINATOR_LOAD_IN_PROGRESS here, and fail on it.
      */
     private static SyncGroupResponseData refusedBy(Errors coordinator) {
         return refused(coordinator == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : coordinator);

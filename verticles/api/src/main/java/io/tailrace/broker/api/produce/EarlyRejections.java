@@ -7,17 +7,20 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Remembers batches that were rejected before they reached their shard, because the topic was still unknown or the shard
- * unreachable. The shard must know when a later batch has overtaken one. Safe from any thread.
+ * Remembers batches that were rejected before they reached their shard, because the topic was still unknown or the
+ * shard unreachable. The shard must know when a later batch has overtaken one. Thread-safe.
  */
-final class RefusedOnTheWay {
+final class EarlyRejections {
 
-    /** As the producer names it: what has no name yet has no id that this node knows, and the other way round. */
+    /**
+     * A partition with its topic's name or id, as in the request. An unknown topic cannot be translated from one to the
+     * other.
+     */
     private record Named(Object topic, int partition) {}
 
     private final RefusedBatches<Named> batches = new RefusedBatches<>();
 
-    /** Spares the lock where nothing was refused, which is nearly always. */
+    /** Avoids the lock in the usual case that no batch was rejected. */
     private volatile boolean empty = true;
 
     /** @param topic name or id, whichever the request has */

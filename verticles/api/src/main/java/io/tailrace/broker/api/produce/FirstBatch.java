@@ -5,7 +5,9 @@ import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.PartitionKey;
 import java.nio.ByteBuffer;
 
-/** The little that a handler looks at in a batch, without trusting it: the partition log checks everything. */
+/**
+ * Reads a few header fields of a request's first batch, without validating it. The partition log validates everything.
+ */
 final class FirstBatch {
 
     static final int ZSTD = 4;
@@ -20,12 +22,12 @@ final class FirstBatch {
     private static final int BASE_SEQUENCE_AT = 53;
     private static final int RECORD_COUNT_AT = 57;
 
-    /** Base offset and the length itself are not counted in a batch's length. */
+    /** The size of the base offset and length fields, which a batch's length does not include. */
     private static final int LENGTH_OVERHEAD = 12;
 
     private FirstBatch() {}
 
-    /** The compression codec, or -1 if there is not even a header. */
+    /** Returns the compression codec, or -1 if the header is truncated. */
     static int codec(ByteBuffer batches) {
         return batches.remaining() < ATTRIBUTES_AT + 2
                 ? -1
@@ -37,7 +39,7 @@ final class FirstBatch {
                 && (batches.getShort(batches.position() + ATTRIBUTES_AT) & TRANSACTIONAL_MASK) != 0;
     }
 
-    /** The producer id, epoch and sequence from the header; all -1 if the batch is not transactional. */
+    /** Returns the producer id, epoch and sequence from the header; all -1 if the batch is not transactional. */
     static BeginVerification.Part producer(PartitionKey partition, ByteBuffer batches) {
         int at = batches.position();
         return batches.remaining() < BASE_SEQUENCE_AT + Integer.BYTES || !isTransactional(batches)
@@ -49,21 +51,21 @@ final class FirstBatch {
                         batches.getInt(at + BASE_SEQUENCE_AT));
     }
 
-    /** As its header says; 0 if there is none. */
+    /** Returns the record count from the header, or 0 if the header is truncated. */
     static int recordCount(ByteBuffer batches) {
         return batches.remaining() < RECORD_COUNT_AT + Integer.BYTES
                 ? 0
                 : batches.getInt(batches.position() + RECORD_COUNT_AT);
     }
 
-    /** The producer's id, or -1 if the batch is not idempotent. */
+    /** Returns the producer's id, or -1 if the batch is not idempotent. */
     static long producerId(ByteBuffer batches) {
         return batches.remaining() < BASE_SEQUENCE_AT + Integer.BYTES
                 ? -1
                 : batches.getLong(batches.position() + PRODUCER_ID_AT);
     }
 
-    /** Only if there is a {@link #producerId}; so with the sequence. */
+    /** Call this and {@link #baseSequence} only if the batch has a {@link #producerId}. */
     static short producerEpoch(ByteBuffer batches) {
         return batches.getShort(batches.position() + PRODUCER_EPOCH_AT);
     }
@@ -72,7 +74,7 @@ final class FirstBatch {
         return batches.getInt(batches.position() + BASE_SEQUENCE_AT);
     }
 
-    /** Whether there are more bytes than those of the first batch. */
+    /** Returns true if more bytes follow the first batch. */
     static boolean isFollowed(ByteBuffer batches) {
         return batches.remaining() > LENGTH_OVERHEAD
                 && batches.getInt(batches.position() + LENGTH_AT) + (long) LENGTH_OVERHEAD < batches.remaining();

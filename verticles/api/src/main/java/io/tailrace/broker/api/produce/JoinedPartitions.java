@@ -8,24 +8,28 @@ import java.util.LinkedHashMap;
 import java.util.Set;
 
 /**
- * Which partitions belong to the newest transaction of a producer, as far as a coordinator has confirmed it to this node; so that it is asked once for each. Only where
- * each transaction has an epoch of its own: what is known of one says nothing about the next. Any thread.
+ * Caches the partitions that the coordinator has confirmed for each producer's latest transaction, so that it is asked
+ * only once for each. Used only if each transaction has its own epoch, so that an entry cannot apply to the next
+ * transaction. Thread-safe.
  *
- * <p>May forget any of it: the coordinator is asked again then. May know what is no longer so: when a transaction has ended, its partitions refuse its epoch.
+ * <p>An evicted entry only causes another request. A stale entry is harmless, because partitions reject the epoch of an
+ * ended transaction.
  */
 final class JoinedPartitions {
 
     private record Transaction(short epoch, Set<PartitionKey> partitions) {}
 
-    /** In order of use: the producer that wrote last comes last. */
+    /** In access order, least recently used first. */
     private final LinkedHashMap<Long, Transaction> byProducer = new LinkedHashMap<>(16, 0.75f, true);
 
-    private final int most;
+    private final int maxPartitions;
     private int count;
 
-    /** @param most partitions to remember, of all producers together */
-    JoinedPartitions(int most) {
-        this.most = most;
+    /**
+     * @param maxPartitions the maximum number of cached partitions, over all producers
+     */
+    JoinedPartitions(int maxPartitions) {
+        this.maxPartitions = maxPartitions;
     }
 
     synchronized boolean contains(long producerId, short epoch, PartitionKey partition) {
@@ -43,7 +47,7 @@ final class JoinedPartitions {
         count -= newest.partitions.size();
         newest.partitions.addAll(partitions);
         count += newest.partitions.size();
-        for (Iterator<Transaction> oldest = byProducer.values().iterator(); count > most; oldest.remove()) {
+        for (Iterator<Transaction> oldest = byProducer.values().iterator(); count > maxPartitions; oldest.remove()) {
             count -= oldest.next().partitions.size();
         }
     }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /** Collects the schemas that the records of one batch name. A record that names the same id as the one before costs one comparison. */
 final class NamedSchemas implements RecordInspector {
 
-    /** Of one batch; each costs a look-up on an event loop. */
-    static final int MOST_SCHEMAS = 256;
+    /** The maximum number of schemas in one batch, because each costs a lookup on an event loop. */
+    static final int MAX_SCHEMAS = 256;
 
     /**
      * @param guid null if the record names an id
@@ -41,7 +41,7 @@ final class NamedSchemas implements RecordInspector {
     private final Part value;
     private final List<Name> names = new ArrayList<>(2);
 
-    /** The part that the current header is about. */
+    /** The key or value that the current header refers to, or null. */
     private @Nullable Part ofHeader;
 
     private @Nullable String problem;
@@ -63,12 +63,12 @@ final class NamedSchemas implements RecordInspector {
         return topic;
     }
 
-    /** Each schema once. */
+    /** Returns the distinct schemas. */
     List<Name> names() {
         return names;
     }
 
-    /** Why the batch is invalid whatever the registry holds; null if it is not. */
+    /** Returns the reason why the batch is invalid regardless of the registry's content, or null. */
     @Nullable
     String problem() {
         return problem;
@@ -151,8 +151,8 @@ final class NamedSchemas implements RecordInspector {
                         settings, index, "has no schema id. Write it with a serializer for the schema registry");
             } else if (isNew()) {
                 names.add(new Name(settings, id, guid, index));
-                if (names.size() > MOST_SCHEMAS) {
-                    problem = "The batch names more than " + MOST_SCHEMAS + " schemas. Send smaller batches";
+                if (names.size() > MAX_SCHEMAS) {
+                    problem = "The batch names more than " + MAX_SCHEMAS + " schemas. Send smaller batches";
                 }
             }
         }

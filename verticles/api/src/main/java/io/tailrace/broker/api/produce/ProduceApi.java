@@ -40,18 +40,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Produce, key 0, versions 3 to 13; versions 0 to 2 are advertised for old librdkafka and refused (KAFKA-18659).
  *
- * <p>Each partition succeeds or fails alone. Version 7 adds zstd (KIP-110), 8 errors for single records (KIP-467), 10 the current
- * leader (KIP-951), 13 topic ids in place of names (KIP-516). With acks=0 there is no response. If a partition is rejected then,
- * the listener closes the connection, which makes the client refresh its metadata. Values of acks other than 0, 1 and -1 get
- * INVALID_REQUIRED_ACKS. Only coordinators may write internal topics.
+ * <p>Each partition succeeds or fails alone. Version 7 adds zstd (KIP-110), 8 errors for single records (KIP-467), 10
+ * the current leader (KIP-951), 13 topic ids in place of names (KIP-516). With acks=0 there is no response. If a
+ * partition is rejected then, the listener closes the connection, which makes the client refresh its metadata. Values
+ * of acks other than 0, 1 and -1 get INVALID_REQUIRED_ACKS. Only coordinators may write internal topics.
  *
- * <p>The bytes of the batches are not copied. They are read as a consumer would ({@link RecordCheck}), unless the topic has {@code records.check.enable=false};
- * all else is checked by the partition log.
+ * <p>The bytes of the batches are not copied. They are read as a consumer would ({@link RecordCheck}), unless the topic
+ * has {@code records.check.enable=false}; all else is checked by the partition log.
  *
- * <p>The first batch of a transaction in a partition is accepted only when the coordinator knows that the partition belongs to
- * the transaction (KIP-890). From version 12 this node adds the partition. Older producers must have added it, or they get
- * TRANSACTION_ABORTABLE (before version 11, INVALID_TXN_STATE). As in Kafka, a transactional batch without a transactional id is
- * rejected as not authorised.
+ * <p>The first batch of a transaction in a partition is accepted only when the coordinator knows that the partition
+ * belongs to the transaction (KIP-890). From version 12 this node adds the partition. Older producers must have added
+ * it, or they get TRANSACTION_ABORTABLE (before version 11, INVALID_TXN_STATE). As in Kafka, a transactional batch
+ * without a transactional id is rejected as not authorized.
  */
 public final class ProduceApi implements KafkaApi<ProduceRequestData> {
 
@@ -64,8 +64,8 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private static final int FIRST_THAT_ADDS_PARTITIONS = 12;
     private static final int FIRST_WITH_TOPIC_IDS = 13;
 
-    /** A few MB. */
-    private static final int MOST_JOINED = 50_000;
+    /** The size of the {@link JoinedPartitions} cache. It takes a few megabytes. */
+    private static final int MAX_JOINED_PARTITIONS = 50_000;
 
     private final Bus bus;
     private final TransactionCoordinators transactions;
@@ -73,12 +73,12 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     private final Authorizer authorizer;
     private final SchemaValidation validation;
 
-    /** Some batches take longer to read than others, some have to be asked about, and a producer's are taken in their order only. */
-    private final InTurn inTurn = new InTurn();
+    /** Keeps a producer's batches in order, although checking and verifying them takes varying time. */
+    private final RequestSequencer sequencer = new RequestSequencer();
 
     private final RecordCheck check = new RecordCheck();
-    private final RefusedOnTheWay refused = new RefusedOnTheWay();
-    private final JoinedPartitions joined = new JoinedPartitions(MOST_JOINED);
+    private final EarlyRejections refused = new EarlyRejections();
+    private final JoinedPartitions joined = new JoinedPartitions(MAX_JOINED_PARTITIONS);
 
     public ProduceApi(
             Bus bus,
@@ -105,7 +105,8 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         boolean silent = request.acks() == 0;
         long deadlineMs = context.receivedMs() + timeoutMs(context, request);
         Future<Void> read = split.validate(split.read(check), validation);
-        Future<?> sent = inTurn.run(
+        Future<?> sent = sequencer
+                .run(
                         context.connectionId(),
                         () -> request.transactionalId() == null
                                 ? read
@@ -165,7 +166,7 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
         };
     }
 
-    /** Builds the response with an entry for each partition, in order, and gives those that pass to their shard. */
+    /** Builds the response with an entry for each partition, and adds the valid batches to {@code split}. */
     private ProduceResponseData split(RequestContext context, ProduceRequestData request, ProduceSplit split) {
         ClusterImage image = metadata.image();
         Errors whole = requestError(context, request);
@@ -231,8 +232,8 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
     }
 
     /**
-     * The error for the whole request, or NONE. A transactional batch without an id would open a transaction that no coordinator
-     * could end.
+     * Returns the error for the whole request, or NONE. A transactional batch without an id would open a transaction
+     * that no coordinator could end.
      */
     private Errors requestError(RequestContext context, ProduceRequestData request) {
         String id = request.transactionalId();

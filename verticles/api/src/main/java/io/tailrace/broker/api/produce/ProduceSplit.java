@@ -29,38 +29,41 @@ import org.apache.kafka.common.protocol.Errors;
 /** Splits one produce request by shard, checks and sends the parts, and writes their results into the response. */
 final class ProduceSplit {
 
-    /** Makes sure with the coordinator that partitions belong to the ongoing transaction of a producer. */
+    /** Confirms with the coordinator that partitions belong to a producer's ongoing transaction. */
     interface Coordinator {
         Future<Errors> confirm(long producerId, short producerEpoch, Set<TopicPartition> partitions);
     }
 
-    /** For one message: a shard loads the logs of all its parts, and can let go of others before the next one. */
-    private static final int MOST_PARTS = 2_000;
+    /**
+     * The maximum number of partitions in one message. A shard loads all logs of a message, and can evict others only
+     * between messages.
+     */
+    private static final int MAX_PARTS = 2_000;
 
     private final ShardSplit<Append.Part, PartitionProduceResponse> split;
     private final boolean byTopicId;
-    private final RefusedOnTheWay refused;
+    private final EarlyRejections refused;
     private final Set<PartitionKey> trusted = new HashSet<>(0);
     private Map<PartitionProduceResponse, NamedSchemas> named = Collections.emptyMap();
     private Errors firstError = Errors.NONE;
 
-    ProduceSplit(Bus bus, boolean byTopicId, RefusedOnTheWay refused) {
-        this.split = new ShardSplit<>(bus, MOST_PARTS);
+    ProduceSplit(Bus bus, boolean byTopicId, EarlyRejections refused) {
+        this.split = new ShardSplit<>(bus, MAX_PARTS);
         this.refused = refused;
         this.byTopicId = byTopicId;
     }
 
-    /** Whether the request names topics by their ids. */
+    /** Returns true if the request names topics by their ids. */
     boolean isByTopicId() {
         return byTopicId;
     }
 
-    /** Whether any partition was refused. */
+    /** Returns true if any partition was refused. */
     boolean hasFailed() {
         return firstError != Errors.NONE;
     }
 
-    /** Why the first partition that was refused was refused. */
+    /** Returns the error of the first rejected partition. */
     ApiException failure() {
         return firstError.exception();
     }
@@ -80,12 +83,12 @@ final class ProduceSplit {
         split.add(partition, new Append.Part(partition, -1, batches), answer);
     }
 
-    /** Batches for this partition are taken unread, as its topic says. */
+    /** Skips the record check for this partition, because its topic has disabled it. */
     void trust(PartitionKey partition) {
         trusted.add(partition);
     }
 
-    /** The batch with this answer must name registered schemas. */
+    /** Requires the batch of this response entry to use registered schemas. */
     void inspect(PartitionProduceResponse answer, NamedSchemas schemas) {
         named = named.isEmpty() ? new IdentityHashMap<>(2) : named;
         named.put(answer, schemas);
@@ -110,7 +113,7 @@ final class ProduceSplit {
         return checks.isEmpty() ? Future.succeededFuture() : Future.all(checks).mapEmpty();
     }
 
-    @SuppressWarnings("ReferenceEquality") // answers of different topics can be equal
+    @SuppressWarnings("ReferenceEquality") // response entries of different topics can be equal
     private void reject(PartitionProduceResponse answer, Append.Result why) {
         for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
             for (int i = shard.parts().size() - 1; i >= 0; i--) {
@@ -122,7 +125,9 @@ final class ProduceSplit {
         }
     }
 
-    /** Has the batches read; those that no consumer could read are refused, and not sent any more. */
+    /**
+     * Parses the records of all batches. A batch that no consumer could read is rejected, and not sent to its shard.
+     */
     Future<Void> read(RecordCheck check) {
         double weight = 0;
         for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
@@ -134,12 +139,12 @@ final class ProduceSplit {
             return Future.succeededFuture();
         }
         return Vertx.currentContext()
-                .executeBlocking(() -> read(check, RecordCheck.MOST_BYTES), false)
+                .executeBlocking(() -> read(check, RecordCheck.MAX_DECOMPRESSED_BYTES), false)
                 .mapEmpty();
     }
 
-    /** @return false if there is more to read than that */
-    private boolean read(RecordCheck check, long mostBytes) {
+    /** Returns false if a batch decompresses to more than {@code maxBytes}, and must be read again on a worker. */
+    private boolean read(RecordCheck check, long maxBytes) {
         for (Shard<Append.Part, PartitionProduceResponse> shard : split.shards()) {
             for (int i = shard.parts().size() - 1; i >= 0; i--) {
                 Append.Part part = shard.parts().get(i);
@@ -147,17 +152,17 @@ final class ProduceSplit {
                         ? null
                         : check.read(
                                 part.records(),
-                                mostBytes,
+                                maxBytes,
                                 named.get(shard.answers().get(i)));
                 switch (outcome) {
                     case null -> {}
                     case RecordReader.Outcome.Readable readable -> shard.parts().set(i, part.read(readable.facts()));
                     case RecordReader.Outcome.Unreadable unreadable -> refuseUnread(shard, i, unreadable.reason());
                     case RecordReader.Outcome.TooLong tooLong -> {
-                        if (mostBytes < RecordCheck.MOST_BYTES) {
+                        if (maxBytes < RecordCheck.MAX_DECOMPRESSED_BYTES) {
                             return false;
                         }
-                        refuseUnread(shard, i, "the batch decompresses to more than " + mostBytes + " bytes");
+                        refuseUnread(shard, i, "the batch decompresses to more than " + maxBytes + " bytes");
                     }
                 }
             }
@@ -257,7 +262,7 @@ final class ProduceSplit {
         BeginVerification.Part producer = producers.get(0);
         for (int i = 0; i < starts.size(); i++) {
             if (starts.get(i).guard() != 0) {
-                producer = producers.get(i); // a request is of one producer
+                producer = producers.get(i); // all batches of a request come from one producer
                 first.add(producer.partition().topicPartition());
             }
         }
@@ -267,7 +272,9 @@ final class ProduceSplit {
         return confirmed.map(error -> take(shard, starts, error));
     }
 
-    /** @param unconfirmed why the coordinator does not confirm the parts with a guard; NONE if it does */
+    /**
+     * @param unconfirmed the coordinator's error for the parts with a guard, or NONE
+     */
     private boolean take(
             Shard<Append.Part, PartitionProduceResponse> shard,
             List<BeginVerification.Start> starts,
@@ -287,7 +294,7 @@ final class ProduceSplit {
         return all;
     }
 
-    /** Done when every shard has answered; the answers are filled in then. */
+    /** Sends the batches to their shards. Completes when all results are in the response. */
     Future<?> send(Bus bus, short acks, long deadlineMs, long connectionId) {
         split.shards().forEach(shard -> shard.parts().replaceAll(this::withEarlierError));
         return split.askEach(shard -> shard.parts().isEmpty()
@@ -302,7 +309,10 @@ final class ProduceSplit {
                         .otherwise(lost -> fill(shard, BusException.errorOf(lost))));
     }
 
-    /** Looks only now, because earlier requests of the connection may have been rejected while this one was checked. */
+    /**
+     * Runs just before sending, because an earlier request of the connection may have been rejected while this one was
+     * checked.
+     */
     private Append.Part withEarlierError(Append.Part part) {
         Errors earlier = refused.onSend(byTopicId, part.partition(), part.records());
         return earlier == Errors.NONE ? part : part.after(earlier);
@@ -311,7 +321,7 @@ final class ProduceSplit {
     private void fill(PartitionProduceResponse answer, Append.Result result) {
         note(result.error());
         boolean isForgotten = result.error() == Errors.NONE && result.baseOffset() < 0;
-        // Clients take this code for success without an offset.
+        // Clients treat this code as a success without an offset.
         answer.setErrorCode((isForgotten ? Errors.DUPLICATE_SEQUENCE_NUMBER : errorFor(result.error())).code())
                 .setBaseOffset(result.baseOffset())
                 .setLogAppendTimeMs(result.logAppendTimeMs())
@@ -325,7 +335,7 @@ final class ProduceSplit {
         }
     }
 
-    /** A topic that was deleted on the way is unknown under the name that the request gave it. */
+    /** Maps the error for a topic that was deleted meanwhile, if the request identifies topics by name. */
     private Errors errorFor(Errors error) {
         return error == Errors.UNKNOWN_TOPIC_ID && !byTopicId ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error;
     }

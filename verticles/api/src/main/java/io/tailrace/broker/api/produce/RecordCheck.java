@@ -15,32 +15,38 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether consumers could read what a producer sent.
+ * Checks that consumers can parse the records that a producer has sent.
  *
- * <p>The check runs before the batch reaches its shard, which all producers share. It runs on the connection's event loop if it
- * takes microseconds, else on a worker. Requests of one connection keep their order. Safe from any thread.
+ * <p>The check runs before the batch reaches its shard, which all producers share. It runs on the connection's event
+ * loop if it takes microseconds, else on a worker. Requests of one connection keep their order. Thread-safe.
  */
 final class RecordCheck {
 
-    /** The most records without compression, and compressed bytes, that an event loop reads in a request; and what they may be when decompressed. */
+    /**
+     * The limits for checking a request on the event loop: uncompressed records, compressed bytes, and decompressed
+     * bytes.
+     */
     private static final int LIGHT_RECORDS = 4_000;
 
     private static final int LIGHT_COMPRESSED_BYTES = 4_096;
     static final long LIGHT_BYTES = 1 << 16;
 
-    /** A gigabyte of repetition is the work of half a second, and has room in a batch of ordinary size. */
-    static final long MOST_BYTES = 1L << 30;
+    /**
+     * The maximum decompressed size of a batch. A gigabyte of repetitive data fits into an ordinary batch, and takes
+     * half a second to read.
+     */
+    static final long MAX_DECOMPRESSED_BYTES = 1L << 30;
 
-    /** What a batch of ordinary size may hold as one block of Snappy. */
+    /** The largest Snappy block that is read without the lock below. */
     private static final int LARGE_BLOCK_BYTES = 1 << 20;
 
-    /** Held while a larger one is read: one at a time is in memory, however many workers read. */
+    /** Held while a larger block is read, so that only one is in memory at a time. */
     private static final Object LARGE_BLOCK = new Object();
 
     /** Idle readers; at most as many as there were concurrent threads. */
     private final Queue<RecordReader> idle = new ConcurrentLinkedQueue<>();
 
-    /** What it takes to read a batch, as a share of what an event loop may do for a request. */
+    /** Returns the cost of reading a batch, as a fraction of the event loop's budget for one request. */
     static double weight(ByteBuffer batches) {
         return FirstBatch.codec(batches) == 0
                 ? FirstBatch.recordCount(batches) / (double) LIGHT_RECORDS
@@ -48,12 +54,12 @@ final class RecordCheck {
     }
 
     /**
-     * Reads a batch, up to so many decompressed bytes.
+     * Reads a batch, up to {@code maxBytes} decompressed bytes.
      *
      * @return null if the batch is incomplete or corrupt; the log reports that
      */
     @Nullable
-    Outcome read(ByteBuffer batches, long mostBytes, @Nullable RecordInspector inspector) {
+    Outcome read(ByteBuffer batches, long maxBytes, @Nullable RecordInspector inspector) {
         if (BatchChecks.framing(batches, batches.position(), batches.limit()) != BatchVerdict.VALID) {
             return null;
         }
@@ -64,16 +70,16 @@ final class RecordCheck {
         RecordReader free = idle.poll();
         RecordReader reader = free == null ? new RecordReader() : free;
         Outcome outcome = hasLargeBlock(view)
-                ? readInTurn(reader, batches, mostBytes, inspector)
-                : reader.read(batches, mostBytes, inspector);
+                ? readInTurn(reader, batches, maxBytes, inspector)
+                : reader.read(batches, maxBytes, inspector);
         idle.add(reader);
         return outcome instanceof Outcome.Unreadable && view.crc() != view.computeCrc() ? null : outcome;
     }
 
     private static Outcome readInTurn(
-            RecordReader reader, ByteBuffer batches, long mostBytes, @Nullable RecordInspector inspector) {
+            RecordReader reader, ByteBuffer batches, long maxBytes, @Nullable RecordInspector inspector) {
         synchronized (LARGE_BLOCK) {
-            return reader.read(batches, mostBytes, inspector);
+            return reader.read(batches, maxBytes, inspector);
         }
     }
 
@@ -81,7 +87,7 @@ final class RecordCheck {
         try {
             return SnappyBlocks.largestBytes(batch) > LARGE_BLOCK_BYTES;
         } catch (CorruptRecordException e) {
-            return false; // the reader finds it too, and says so
+            return false; // the reader detects and reports the corruption
         }
     }
 }

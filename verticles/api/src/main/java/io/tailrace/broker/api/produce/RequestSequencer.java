@@ -7,15 +7,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Has steps of requests that came by one connection follow each other, where some of them take longer than others: else the second request could overtake the first. Any thread; one connection's requests
- * come by one.
+ * Runs the asynchronous steps of one connection's requests in order, so that a fast request cannot overtake a slow one.
+ * Thread-safe, provided that each connection uses one thread.
  */
-final class InTurn {
+final class RequestSequencer {
 
-    /** By connection: the step that came last, until it is done. */
+    /** The last unfinished step of each connection. */
     private final Map<Long, Future<?>> last = new ConcurrentHashMap<>();
 
-    /** Begins the step when all before it are done, however they ended. */
+    /** Runs the step after all earlier steps of this connection have succeeded or failed. */
     <T> Future<T> run(long connectionId, Supplier<Future<T>> step) {
         Future<?> before = last.get(connectionId);
         Future<T> mine = before == null ? step.get() : before.transform(ended -> step.get());

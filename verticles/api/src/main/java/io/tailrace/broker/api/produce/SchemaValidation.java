@@ -20,13 +20,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects batches with records that name no schema of their subject, as {@link SchemaSettings} demand. It checks ids, not payloads. Any event loop.
+ * Rejects batches with records that name no schema of their subject, as {@link SchemaSettings} demand. It checks ids,
+ * not payloads. Any event loop.
  *
- * <p>Known schemas pass at once. Before it rejects an id, the node catches up with the registry: the producer may just have registered it at another node.
+ * <p>Known schemas pass at once. Before it rejects an id, the node catches up with the registry: the producer may just
+ * have registered it at another node.
  */
 public final class SchemaValidation {
 
-    private static final int MOST_REMEMBERED = 10_000;
+    private static final int MAX_CACHED_SUBJECTS = 10_000;
 
     private static final Future<Optional<Append.Result>> VALID = Future.succeededFuture(Optional.empty());
 
@@ -35,28 +37,30 @@ public final class SchemaValidation {
 
     private final SchemaLookup registry;
     private final RecordCheck check = new RecordCheck();
-    private final InTurn inTurn = new InTurn();
+    private final RequestSequencer sequencer = new RequestSequencer();
 
-    /** Subjects that are named after records: finding one takes a parser. */
+    /** Caches the subjects that are derived from record names, because finding one means parsing the schema. */
     private final Map<Use, String> subjects = new ConcurrentHashMap<>();
 
     public SchemaValidation(SchemaLookup registry) {
         this.registry = registry;
     }
 
-    /** Checks an uncompressed batch of the gateway. The checks of one event loop and partition end in their order. */
+    /**
+     * Validates an uncompressed batch of the gateway. Checks from one event loop for one partition complete in order.
+     */
     public Future<Optional<Append.Result>> rejection(TopicImage topic, Append.Part part) {
         NamedSchemas named = NamedSchemas.ifDemanded(topic);
         if (named == null) {
             return VALID;
         }
-        check.read(part.records(), RecordCheck.MOST_BYTES, named);
+        check.read(part.records(), RecordCheck.MAX_DECOMPRESSED_BYTES, named);
         long line = Thread.currentThread().threadId() << Integer.SIZE
                 | Integer.toUnsignedLong(part.partition().hashCode());
-        return inTurn.run(line, () -> rejection(named));
+        return sequencer.run(line, () -> rejection(named));
     }
 
-    /** Never fails; empty if the batch is valid. */
+    /** Completes with the rejection, or empty if the batch is valid. Never fails. */
     Future<Optional<Append.Result>> rejection(NamedSchemas named) {
         String problem = named.problem();
         if (problem != null) {
@@ -67,11 +71,11 @@ public final class SchemaValidation {
         }
         Context context = Vertx.currentContext();
         return Future.fromCompletionStage(registry.catchUp(), context)
-                .transform(caughtUp -> context.executeBlocking(() -> judge(named, caughtUp.succeeded()), false))
+                .transform(caughtUp -> context.executeBlocking(() -> validate(named, caughtUp.succeeded()), false))
                 .otherwise(failure -> unavailable("Schema validation failed: " + failure));
     }
 
-    /** The usual case, which needs no future. */
+    /** The fast path: returns true if this node already knows all schemas of the batch. */
     boolean passesAtOnce(NamedSchemas named) {
         for (Name name : named.names()) {
             if (!isKnown(named.topic(), name)) {
@@ -105,8 +109,8 @@ public final class SchemaValidation {
                 .orElse(null);
     }
 
-    /** On a worker. */
-    private Optional<Append.Result> judge(NamedSchemas named, boolean isUpToDate) {
+    /** Runs on a worker, because it may parse schemas. */
+    private Optional<Append.Result> validate(NamedSchemas named, boolean isUpToDate) {
         for (Name name : named.names()) {
             String fault = fault(named.topic(), name);
             if (fault != null) {
@@ -135,12 +139,12 @@ public final class SchemaValidation {
         }
     }
 
-    /** Any message of a Protobuf file may give the name. */
+    /** Any message type in a Protobuf file may supply the record name. */
     private @Nullable String faultByRecordName(Use use) {
         List<String> recordNames = registry.parseNow(use.schema).recordNames();
         for (String recordName : recordNames) {
             if (registry.belongsTo(qualified(use.schema, use.prefix + recordName), use.schema.guid())) {
-                if (subjects.size() >= MOST_REMEMBERED) {
+                if (subjects.size() >= MAX_CACHED_SUBJECTS) {
                     subjects.clear();
                 }
                 subjects.put(use, use.prefix + recordName);
@@ -160,7 +164,7 @@ public final class SchemaValidation {
         return strategy == Strategy.TOPIC_RECORD_NAME ? topic.name() + "-" : "";
     }
 
-    /** The subject in the schema's context. */
+    /** Returns the subject in the schema's context. */
     private static String qualified(StoredSchema schema, String subject) {
         return schema.context().equals(".") ? subject : ":" + schema.context() + ":" + subject;
     }
@@ -174,7 +178,7 @@ public final class SchemaValidation {
         return Optional.of(Append.Result.refused(Errors.INVALID_RECORD, reason));
     }
 
-    /** Every client retries after this error. */
+    /** Uses NOT_ENOUGH_REPLICAS, because every client retries it. */
     private static Optional<Append.Result> unavailable(String reason) {
         return Optional.of(Append.Result.refused(Errors.NOT_ENOUGH_REPLICAS, reason));
     }

@@ -20,8 +20,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ShareGroupDescribe, key 77, version 1 (KIP-932): share groups only; any other id is GROUP_ID_NOT_FOUND. Topics that are gone are left out of assignments.
- * A group with a topic that the caller may not describe is answered with TOPIC_AUTHORIZATION_FAILED and no members.
+ * ShareGroupDescribe, key 77, version 1 (KIP-932): share groups only; any other id is GROUP_ID_NOT_FOUND. Topics that
+ * are gone are left out of assignments. A group with a topic that the caller may not describe is answered with
+ * TOPIC_AUTHORIZATION_FAILED and no members.
  */
 public final class ShareGroupDescribeApi implements KafkaApi<ShareGroupDescribeRequestData> {
 

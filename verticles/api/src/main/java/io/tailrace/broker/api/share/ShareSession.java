@@ -47,8 +47,8 @@ final class ShareSession {
     }
 
     /**
-     * Whether it belongs to a browser and has been unused for long, since the browser's node may have failed silently. It is
-     * reopened if needed.
+     * Returns true for a browser's session that has long been unused, because the browser's node may have failed
+     * silently. The browser reopens it if needed.
      */
     synchronized boolean isStale(long nowMs) {
         return connectionId < 0 && nowMs - usedMs > STALE_MS;
@@ -65,7 +65,7 @@ final class ShareSession {
         return targets.size();
     }
 
-    /** The partitions, starting with another one each time, because the first gets the largest share of a response. */
+    /** Returns the partitions, rotated for each request, because the first one gets the largest share of a response. */
     synchronized List<Target> targets() {
         List<Target> turned = new ArrayList<>(targets);
         if (!turned.isEmpty()) {

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The limited set of share sessions on this node, one for each member. A member opens one with epoch 0, continues with 1, 2, ...,
- * and closes it with -1. It also ends with its connection. Its locks are then released at once, so other members do not wait for
- * a dead consumer.
+ * The limited set of share sessions on this node, one for each member. A member opens one with epoch 0, continues with
+ * 1, 2, ..., and closes it with -1. It also ends with its connection. Its locks are then released at once, so other
+ * members do not wait for a dead consumer.
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class ShareSessions {
 

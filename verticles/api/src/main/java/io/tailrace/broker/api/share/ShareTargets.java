@@ -58,7 +58,7 @@ final class ShareTargets {
         return PartitionKey.of(image.topic(target.topicId()).orElseThrow(), target.partition());
     }
 
-    /** The topic's name, for looking up its leader; empty if there is no such topic. */
+    /** Returns the topic's name, for looking up its leader; empty if there is no such topic. */
     String name(Uuid topicId) {
         return image.topic(topicId).map(TopicImage::name).orElse("");
     }

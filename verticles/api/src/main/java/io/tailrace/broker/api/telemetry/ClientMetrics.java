@@ -11,33 +11,33 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The newest metrics of each client that pushes them, in Prometheus' text format. Names and labels are of the clients' choosing, so they are put into the
- * form that the format wants, and there is a bound to how many there are. Safe from any thread.
+ * The latest metrics of each client that pushes them, in Prometheus' text format. Clients choose the names and labels,
+ * so these are sanitized and their number is limited. Thread-safe.
  */
 public final class ClientMetrics {
 
-    static final int MOST_CLIENTS = 1_000;
-    static final int MOST_SAMPLES = 500;
-    private static final int LONGEST_TEXT = 200;
+    static final int MAX_CLIENTS = 1_000;
+    static final int MAX_SAMPLES = 500;
+    private static final int MAX_TEXT_LENGTH = 200;
 
-    /** A client that misses two pushes in a row has gone. */
+    /** A client's metrics are dropped after it misses two pushes in a row. */
     private static final int INTERVALS_KEPT = 3;
 
-    /** Clients may come a little early. */
-    private static final double EARLIEST = 0.5;
+    /** The minimum time between two pushes, as a fraction of the interval, because clients may push early. */
+    private static final double MIN_INTERVAL_FRACTION = 0.5;
 
     private record Client(long pushedMs, long untilMs, boolean terminating, List<String> lines) {}
 
     private final Map<Uuid, Client> clients = new LinkedHashMap<>();
 
-    /** Whether it is time for a push; notes it if so. */
+    /** Returns true and records the push if it is not too early, and there is room for the client. */
     synchronized boolean mayPush(Uuid instance, int intervalMs, boolean terminating, long nowMs) {
         clients.values().removeIf(client -> client.untilMs() <= nowMs);
         Client before = clients.get(instance);
         boolean early = before != null
-                && nowMs - before.pushedMs() < intervalMs * EARLIEST
+                && nowMs - before.pushedMs() < intervalMs * MIN_INTERVAL_FRACTION
                 && (before.terminating() || !terminating);
-        if (early || before == null && clients.size() == MOST_CLIENTS) {
+        if (early || before == null && clients.size() == MAX_CLIENTS) {
             return false;
         }
         List<String> lines = before == null ? List.of() : before.lines();
@@ -45,11 +45,11 @@ public final class ClientMetrics {
         return true;
     }
 
-    /** What a client pushed that was allowed to. */
+    /** Stores the samples of a push that {@link #mayPush} has accepted. */
     synchronized void take(Uuid instance, String clientId, Collection<Sample> samples) {
-        Map<String, String> series = new LinkedHashMap<>(); // a series that comes twice would spoil the whole scrape
+        Map<String, String> series = new LinkedHashMap<>(); // a duplicate series would fail the whole scrape
         for (Sample sample : samples) {
-            if (series.size() < MOST_SAMPLES) {
+            if (series.size() < MAX_SAMPLES) {
                 series.putIfAbsent(series(sample, instance, clientId), number(sample.value()));
             }
         }
@@ -60,7 +60,7 @@ public final class ClientMetrics {
                 instance, (id, client) -> new Client(client.pushedMs(), client.untilMs(), client.terminating(), lines));
     }
 
-    /** All, as lines of the text format. */
+    /** Returns the metrics of all clients in Prometheus' text format. */
     public synchronized String text(long nowMs) {
         SortedMap<String, StringBuilder> byName = new TreeMap<>();
         for (Client client : clients.values()) {
@@ -93,7 +93,7 @@ public final class ClientMetrics {
         return series.toString();
     }
 
-    /** Never one of the node's own names: those begin otherwise. */
+    /** Adds a prefix, so that a client's metric cannot collide with the node's own. */
     private static String name(String name) {
         String ofKafka = "org.apache.kafka.";
         return name.startsWith(ofKafka) ? "kafka_" + word(name.substring(ofKafka.length())) : "client_" + word(name);
@@ -109,7 +109,7 @@ public final class ClientMetrics {
     }
 
     private static String cut(String text) {
-        return text.length() <= LONGEST_TEXT ? text : text.substring(0, LONGEST_TEXT);
+        return text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH);
     }
 
     private static String number(double value) {

@@ -16,7 +16,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 public record GetTelemetrySubscriptionsApi(MetadataView metadata)
         implements KafkaApi<GetTelemetrySubscriptionsRequestData> {
 
-    /** Best first. */
+    /** The accepted compression types, in order of preference. */
     private static final List<Byte> COMPRESSIONS = List.of(
             CompressionType.ZSTD.id, CompressionType.LZ4.id, CompressionType.GZIP.id, CompressionType.SNAPPY.id);
 

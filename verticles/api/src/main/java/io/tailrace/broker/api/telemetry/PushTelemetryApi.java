@@ -19,7 +19,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 public record PushTelemetryApi(MetadataView metadata, ClientMetrics clients)
         implements KafkaApi<PushTelemetryRequestData> {
 
-    /** Of one push, compressed or not. */
+    /** The maximum size of one push, both before and after decompression. */
     static final int MAX_BYTES = 1 << 20;
 
     @Override

@@ -15,23 +15,22 @@ import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Metric;
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.MetricsData;
 import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 
-/** Reads what clients push, with the classes that kafka-clients writes it with. */
+/** Parses the metrics that clients push, with the OpenTelemetry classes of kafka-clients. */
 final class PushedMetrics {
 
     /**
-     * One number.
+     * One metric value.
      *
-     * @param name as the client has it, with dots
-     * @param labels that the client gives it
+     * @param name the client's dotted metric name
      */
     record Sample(String name, SortedMap<String, String> labels, double value) {}
 
     private PushedMetrics() {}
 
     /**
-     * Gauges and sums; clients of Kafka push nothing else.
+     * Parses gauges and sums, the only types that Kafka's clients push.
      *
-     * @throws IOException if the bytes are no metrics, or too many
+     * @throws IOException if the bytes are malformed or too large
      */
     static List<Sample> read(ByteBuffer pushed, CompressionType compression, int maxBytes) throws IOException {
         // Snappy allocates what a block claims before the limit below applies.

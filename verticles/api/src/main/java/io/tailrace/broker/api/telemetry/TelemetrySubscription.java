@@ -22,7 +22,10 @@ record TelemetrySubscription(int intervalMs, List<String> metrics) {
     private static final int DEFAULT_INTERVAL_MS = 300_000;
     private static final String ALL = "*";
 
-    /** Whether operators want metrics of any client. Other clusters do not advertise telemetry, as some clients log that they use it. */
+    /**
+     * Returns true if any subscription exists. Otherwise the telemetry APIs are not advertised, because some clients
+     * log that they use them.
+     */
     static boolean isAny(MetadataView metadata) {
         return !metadata.image().clientMetricsConfigs().isEmpty();
     }
@@ -70,7 +73,9 @@ record TelemetrySubscription(int intervalMs, List<String> metrics) {
                 .toList();
     }
 
-    /** Another one as soon as anything changes: the client then asks what it is to push. */
+    /**
+     * Returns the subscription id. It changes with the settings, which makes the client fetch its subscription again.
+     */
     int id() {
         return hashCode();
     }

@@ -54,7 +54,7 @@ public record CreateDelegationTokenApi(DelegationTokens tokens, Authorizer autho
                                 .setHmac(tokens.password(token.id()))
                                 .setIssueTimestampMs(token.issuedMs())
                                 .setExpiryTimestampMs(token.expiresMs())
-                                .setMaxTimestampMs(token.mostMs())
+                                .setMaxTimestampMs(token.maxMs())
                         : response(context, kept, owner, requester));
     }
 

@@ -28,9 +28,9 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
- * Creates, changes and describes delegation tokens. Safe from any thread.
+ * Creates, changes and describes delegation tokens. Thread-safe.
  *
- * @param settings empty if there are to be no tokens
+ * @param settings empty if delegation tokens are disabled
  */
 public record DelegationTokens(MetadataView metadata, ControllerClient controller, Optional<Settings> settings) {
 
@@ -41,7 +41,7 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
     private static final long TIMEOUT_MS = 30_000;
 
     /**
-     * What operators set.
+     * The broker's settings for delegation tokens.
      *
      * @param secret {@code delegation.token.secret.key}, the same on all nodes
      * @param lifetimeMs {@code delegation.token.max.lifetime.ms}
@@ -49,7 +49,7 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
      */
     public record Settings(String secret, long lifetimeMs, long expiryMs) {
 
-        /** Without the secret. */
+        /** Omits the secret, so that it never reaches a log. */
         @Override
         public String toString() {
             return "Settings[" + lifetimeMs + ", " + expiryMs + "]";
@@ -57,8 +57,8 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
     }
 
     /**
-     * The error for a client that may not use the token APIs, or NONE. The client must have logged in with a password or
-     * certificate, not a token.
+     * Returns the error for a client that may not use the token APIs, or NONE. The client must have logged in with a
+     * password or certificate, not a token.
      */
     Errors refusal(RequestContext context) {
         KafkaPrincipal principal = context.principal();
@@ -68,15 +68,15 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
         return settings.isEmpty() ? Errors.DELEGATION_TOKEN_AUTH_DISABLED : Errors.NONE;
     }
 
-    /** A new token, that is not kept yet. */
+    /** Returns a new token, which is not stored yet. */
     DelegationToken draft(String owner, String requester, List<String> renewers, long lifetimeMs, long nowMs) {
         Settings set = settings.orElseThrow();
-        long mostMs = nowMs + (lifetimeMs < 0 ? set.lifetimeMs() : Math.min(lifetimeMs, set.lifetimeMs()));
-        return new DelegationToken(Uuid.randomUuid().toString(), owner, requester, renewers, nowMs, mostMs, mostMs)
+        long maxMs = nowMs + (lifetimeMs < 0 ? set.lifetimeMs() : Math.min(lifetimeMs, set.lifetimeMs()));
+        return new DelegationToken(Uuid.randomUuid().toString(), owner, requester, renewers, nowMs, maxMs, maxMs)
                 .expiring(nowMs + set.expiryMs());
     }
 
-    /** Keeps a token as it is now, and forgets those that have expired. */
+    /** Stores a new or changed token, and deletes the expired ones. */
     Future<Errors> keep(DelegationToken token, long nowMs) {
         List<CredentialChange> changes = new ArrayList<>();
         changes.add(new CredentialChange(token.id(), DelegationToken.MECHANISM, Optional.of(token.text())));
@@ -94,7 +94,7 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
         return new CredentialChange(token.id(), DelegationToken.MECHANISM, Optional.empty());
     }
 
-    /** The first outcome counts; that another token is gone already is none of the asker's business. */
+    /** Returns the outcome of the first change. The others only delete expired tokens, so their errors are ignored. */
     private Future<Errors> alter(List<CredentialChange> changes) {
         return controller.submit(new AlterCredentials(changes), TIMEOUT_MS).map(reply -> {
             Outcome outcome =
@@ -115,7 +115,7 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
         return metadata.image().access().tokens();
     }
 
-    /** The token with this password. */
+    /** Returns the token with this password. */
     Optional<DelegationToken> find(byte[] password) {
         return all().stream()
                 .filter(token -> MessageDigest.isEqual(password(token.id()), password))
@@ -133,13 +133,16 @@ public record DelegationTokens(MetadataView metadata, ControllerClient controlle
         }
     }
 
-    /** The token for a login, if it is valid now. */
+    /** Returns the token for a login, if it is valid now. */
     public Optional<DelegationToken> valid(String tokenId, long nowMs) {
         return settings.flatMap(on -> metadata.image().access().token(tokenId))
                 .filter(token -> token.expiresMs() > nowMs);
     }
 
-    /** What its password is checked against. Takes milliseconds of CPU: not on an event loop. */
+    /**
+     * Derives the SCRAM credential that a token login is checked against. It takes milliseconds of CPU, so do not call
+     * it on an event loop.
+     */
     public ScramCredential credential(DelegationToken token, ScramMechanism mechanism) {
         try {
             return new ScramFormatter(mechanism)

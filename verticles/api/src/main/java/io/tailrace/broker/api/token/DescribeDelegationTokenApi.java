@@ -19,7 +19,10 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.internals.SecurityUtils;
 
-/** DescribeDelegationToken, key 41, versions 1 to 3 (KIP-48): the tokens that the asker has to do with, and those that it may see. */
+/**
+ * DescribeDelegationToken, key 41, versions 1 to 3 (KIP-48): returns the tokens that the client owns, has requested,
+ * may renew, or is authorized to describe.
+ */
 public record DescribeDelegationTokenApi(DelegationTokens tokens, Authorizer authorizer)
         implements KafkaApi<DescribeDelegationTokenRequestData> {
 
@@ -64,7 +67,7 @@ public record DescribeDelegationTokenApi(DelegationTokens tokens, Authorizer aut
                 .setPrincipalName(owner.getName())
                 .setIssueTimestamp(token.issuedMs())
                 .setExpiryTimestamp(token.expiresMs())
-                .setMaxTimestamp(token.mostMs())
+                .setMaxTimestamp(token.maxMs())
                 .setTokenId(token.id())
                 .setHmac(tokens.password(token.id()))
                 .setRenewers(token.renewers().stream()

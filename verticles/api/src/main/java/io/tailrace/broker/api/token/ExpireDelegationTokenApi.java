@@ -11,7 +11,7 @@ import org.apache.kafka.common.message.ExpireDelegationTokenResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** ExpireDelegationToken, key 40, versions 1 and 2 (KIP-48): a token is good for less long, or no longer. */
+/** ExpireDelegationToken, key 40, versions 1 and 2 (KIP-48): sets a token's expiry time, or deletes it at once. */
 public record ExpireDelegationTokenApi(DelegationTokens tokens) implements KafkaApi<ExpireDelegationTokenRequestData> {
 
     @Override

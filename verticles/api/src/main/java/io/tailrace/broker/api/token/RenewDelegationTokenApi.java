@@ -11,7 +11,9 @@ import org.apache.kafka.common.message.RenewDelegationTokenResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** RenewDelegationToken, key 39, versions 1 and 2 (KIP-48): a token is good for longer, up to the end of its life. */
+/**
+ * RenewDelegationToken, key 39, versions 1 and 2 (KIP-48): extends a token's expiry time, up to its maximum lifetime.
+ */
 public record RenewDelegationTokenApi(DelegationTokens tokens) implements KafkaApi<RenewDelegationTokenRequestData> {
 
     @Override
@@ -34,7 +36,7 @@ public record RenewDelegationTokenApi(DelegationTokens tokens) implements KafkaA
         return tokens.keep(renewed, nowMs).map(kept -> response(kept, renewed.expiresMs()));
     }
 
-    /** The error for a client that may not change the token's expiry, or NONE. */
+    /** Returns the error for a client that may not change the token's expiry, or NONE. */
     static Errors refusal(RequestContext context, Optional<DelegationToken> token) {
         if (token.isEmpty()) {
             return Errors.DELEGATION_TOKEN_NOT_FOUND;

@@ -28,7 +28,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * AlterPartitionReassignments (key 45, versions 0-1; KIP-455): moves partitions to other replicas, or (null replicas) calls a move off.
+ * AlterPartitionReassignments (key 45, versions 0-1; KIP-455): moves partitions to other replicas, or (null replicas)
+ * cancels a move.
  *
  * <p>Each partition succeeds or fails on its own. v1 (KIP-860) can forbid that the number of replicas changes.
  */

@@ -38,8 +38,8 @@ public record CreatePartitionsApi(
         MetadataView metadata, ControllerClient controller, Authorizer authorizer, MutationQuota mutations)
         implements KafkaApi<CreatePartitionsRequestData> {
 
-    /** The version from which on clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
-    private static final short STRICT_SINCE = 3;
+    /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
+    private static final short FIRST_WITH_STRICT_QUOTA = 3;
 
     @Override
     public ApiKeys key() {
@@ -55,7 +55,7 @@ public record CreatePartitionsApi(
             if (!sender.onTopic(AclOperation.ALTER, topic.name())) {
                 refused.add(new TopicOutcome(topic.name(), Answer.refused(Errors.TOPIC_AUTHORIZATION_FAILED)));
             } else if (request.validateOnly()
-                    || mutations.take(context, context.apiVersion() >= STRICT_SINCE, added(topic))) {
+                    || mutations.take(context, context.apiVersion() >= FIRST_WITH_STRICT_QUOTA, added(topic))) {
                 allowed.add(morePartitions(topic));
             } else {
                 refused.add(new TopicOutcome(topic.name(), Answer.refused(Errors.THROTTLING_QUOTA_EXCEEDED)));

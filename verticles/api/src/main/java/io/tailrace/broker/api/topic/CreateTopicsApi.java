@@ -56,8 +56,8 @@ public record CreateTopicsApi(
         MutationQuota mutations)
         implements KafkaApi<CreateTopicsRequestData> {
 
-    /** The version from which on clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
-    private static final short STRICT_SINCE = 6;
+    /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
+    private static final short FIRST_WITH_STRICT_QUOTA = 6;
 
     @Override
     public ApiKeys key() {
@@ -80,7 +80,7 @@ public record CreateTopicsApi(
             if (defect.isPresent()) {
                 refused.add(refused(topic.name(), defect.get()));
             } else if (request.validateOnly()
-                    || mutations.take(context, context.apiVersion() >= STRICT_SINCE, partitions(wanted))) {
+                    || mutations.take(context, context.apiVersion() >= FIRST_WITH_STRICT_QUOTA, partitions(wanted))) {
                 allowed.add(wanted);
             } else {
                 refused.add(refused(topic.name(), Answer.refused(Errors.THROTTLING_QUOTA_EXCEEDED)));
@@ -108,7 +108,7 @@ public record CreateTopicsApi(
         return topic.partitions() > 0 ? topic.partitions() : usual == null ? 1 : Integer.parseInt(usual.strip());
     }
 
-    /** Topics that were not created cost nothing. */
+    /** Refunds the mutation quota for the topics that were not created. */
     private void giveBack(RequestContext context, List<NewTopic> asked, List<CreatedTopic> created) {
         Set<String> there = new HashSet<>();
         created.stream().filter(it -> it.outcome().isOk()).forEach(it -> there.add(it.name()));
@@ -117,7 +117,7 @@ public record CreateTopicsApi(
                 .forEach(it -> mutations.giveBack(context, partitions(it)));
     }
 
-    /** The controller takes assignments by partition number, so a repeated number would be lost on the way. */
+    /** Rejects a repeated partition number here, because the controller's map of assignments would hide it. */
     private static Optional<Outcome> assignmentDefect(CreatableTopic topic) {
         Set<Integer> numbers = new HashSet<>();
         for (CreatableReplicaAssignment assignment : topic.assignments()) {

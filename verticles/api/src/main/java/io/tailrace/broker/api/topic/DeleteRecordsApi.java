@@ -25,10 +25,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * DeleteRecords, key 21, versions 0 to 2 (KIP-107): raises the start of a partition, at most to the high watermark; -1 means up to it. The
- * answer comes when all replicas that live have deleted it, and has the lowest start of their logs; or REQUEST_TIMED_OUT when the request's time is
- * over, with the records gone from the leader. Internal topics are left alone (INVALID_TOPIC_EXCEPTION). A topic that is only compacted keeps its records
- * (POLICY_VIOLATION).
+ * DeleteRecords, key 21, versions 0 to 2 (KIP-107): raises a partition's log start offset, at most to the high
+ * watermark; -1 means the high watermark. The response waits until all live replicas have deleted the records, and has
+ * their lowest log start offset. After REQUEST_TIMED_OUT the records are still gone from the leader. Internal topics
+ * get INVALID_TOPIC_EXCEPTION, and topics that are only compacted get POLICY_VIOLATION.
  */
 public record DeleteRecordsApi(Bus bus, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DeleteRecordsRequestData> {

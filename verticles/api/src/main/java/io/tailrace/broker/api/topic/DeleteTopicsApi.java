@@ -40,8 +40,8 @@ public record DeleteTopicsApi(
         MetadataView metadata, ControllerClient controller, Authorizer authorizer, MutationQuota mutations)
         implements KafkaApi<DeleteTopicsRequestData> {
 
-    /** The version from which on clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
-    private static final short STRICT_SINCE = 5;
+    /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
+    private static final short FIRST_WITH_STRICT_QUOTA = 5;
 
     @Override
     public ApiKeys key() {
@@ -58,7 +58,8 @@ public record DeleteTopicsApi(
             Optional<DeletedTopic> denial = denial(topic, image, sender);
             if (denial.isPresent()) {
                 refused.add(denial.get());
-            } else if (mutations.take(context, context.apiVersion() >= STRICT_SINCE, partitions(topic, image))) {
+            } else if (mutations.take(
+                    context, context.apiVersion() >= FIRST_WITH_STRICT_QUOTA, partitions(topic, image))) {
                 allowed.add(topic);
             } else {
                 refused.add(
@@ -116,7 +117,7 @@ public record DeleteTopicsApi(
         Set<TopicRef> distinct = new LinkedHashSet<>();
         for (List<DeletedTopic> topics : List.of(refused, deleted)) {
             for (DeletedTopic topic : topics) {
-                // Of a topic that was named twice, one answer.
+                // A topic that was named twice gets one result.
                 if (distinct.add(new TopicRef(topic.name(), topic.id()))) {
                     response.responses().add(result(topic, version));
                 }

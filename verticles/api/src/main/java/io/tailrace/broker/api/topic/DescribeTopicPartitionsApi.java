@@ -27,18 +27,19 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * DescribeTopicPartitions (key 75, version 0; KIP-966): partitions with their eligible leader replicas, a page at a time.
+ * DescribeTopicPartitions (key 75, version 0; KIP-966): partitions with their eligible leader replicas, a page at a
+ * time.
  *
- * <p>Topics are sorted by name. A page is limited by the request and by {@code max.request.partition.size.limit} (2000). It ends
- * with a cursor: the topic and partition where the next page begins, possibly between two topics. An empty list of topics means
- * all. Missing and unauthorised topics appear only if the request names them. If the cursor is at a topic that the request does
- * not name, each named topic gets INVALID_REQUEST.
+ * <p>Topics are sorted by name. A page is limited by the request and by {@code max.request.partition.size.limit}
+ * (2000). It ends with a cursor: the topic and partition where the next page begins, possibly between two topics. An
+ * empty list of topics means all. Missing and unauthorized topics appear only if the request names them. If the cursor
+ * is at a topic that the request does not name, each named topic gets INVALID_REQUEST.
  */
 public record DescribeTopicPartitionsApi(MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<DescribeTopicPartitionsRequestData> {
 
     /** Kafka's default of {@code max.request.partition.size.limit}: keeps one answer well below a megabyte. */
-    static final int PARTITIONS_PER_PAGE_MAX = 2000;
+    static final int MAX_PARTITIONS_PER_PAGE = 2000;
 
     @Override
     public ApiKeys key() {
@@ -59,7 +60,7 @@ public record DescribeTopicPartitionsApi(MetadataView metadata, Authorizer autho
             }
             names = names.tailSet(cursor.topicName(), true);
         }
-        int limit = Math.max(1, Math.min(PARTITIONS_PER_PAGE_MAX, request.responsePartitionLimit()));
+        int limit = Math.max(1, Math.min(MAX_PARTITIONS_PER_PAGE, request.responsePartitionLimit()));
         return Future.succeededFuture(page(request, names, limit, new Reachable(image, context), sender));
     }
 
@@ -147,7 +148,7 @@ public record DescribeTopicPartitionsApi(MetadataView metadata, Authorizer autho
                 .setOfflineReplicas(reachable.offline(partition));
     }
 
-    /** The response has no error of its own: each topic asked for carries it. */
+    /** The response has no top-level error, so each requested topic carries it. */
     private static DescribeTopicPartitionsResponseData refused(NavigableSet<String> names) {
         DescribeTopicPartitionsResponseData response = new DescribeTopicPartitionsResponseData();
         for (String name : names) {

@@ -43,33 +43,36 @@ import org.jspecify.annotations.Nullable;
 /**
  * Metadata (key 3, versions 0-13): nodes, topics, partitions and their leaders.
  *
- * <p><b>Which topics.</b> Null means all and an empty list none; v0 has no null, so there an empty list means all. A repeated
- * topic is described once. From v12 a request may name topics by id (KIP-516). "All" omits topics that the client may not
- * describe. Naming such a topic gives TOPIC_AUTHORIZATION_FAILED, whether or not it exists.
+ * <p><b>Which topics.</b> Null means all and an empty list none; v0 has no null, so there an empty list means all. A
+ * repeated topic is described once. From v12 a request may name topics by id (KIP-516). "All" omits topics that the
+ * client may not describe. Naming such a topic gives TOPIC_AUTHORIZATION_FAILED, whether or not it exists.
  *
- * <p><b>Auto-creation.</b> A missing topic is created if {@code auto.create.topics.enable} and the request (v4+) allow it, up to
- * {@value #MOST_CREATED} per request. A client without the permission gets TOPIC_AUTHORIZATION_FAILED at once. The response waits
- * for the new topic and names its leaders; Kafka returns an error instead, which clients retry. Internal topics are created when
- * a coordinator is needed, not by this request.
+ * <p><b>Auto-creation.</b> A missing topic is created if {@code auto.create.topics.enable} and the request (v4+) allow
+ * it, up to {@value #MAX_AUTO_CREATED} per request. A client without the permission gets TOPIC_AUTHORIZATION_FAILED at
+ * once. The response waits for the new topic and names its leaders; Kafka returns an error instead, which clients
+ * retry. Internal topics are created when a coordinator is needed, not by this request.
  *
- * <p><b>Partitions</b> are always listed without gaps. One with an unreachable leader is listed with an error. Version 5 adds
- * offline replicas, 7 leader epochs (KIP-320), 8 authorised operations (KIP-430); those of the cluster exist only in v8-10.
+ * <p><b>Partitions</b> are always listed without gaps. One with an unreachable leader is listed with an error. Version
+ * 5 adds offline replicas, 7 leader epochs (KIP-320), 8 authorized operations (KIP-430); those of the cluster exist
+ * only in v8-10.
  *
  * @param autoCreate {@code auto.create.topics.enable}
  */
 public record MetadataApi(MetadataView metadata, ControllerClient controller, Authorizer authorizer, boolean autoCreate)
         implements KafkaApi<MetadataRequestData> {
 
-    /** How long the creation of a topic may keep a Metadata request waiting; well below any client's request time-out. */
+    /**
+     * How long the creation of a topic may keep a Metadata request waiting; well below any client's request timeout.
+     */
     private static final long CREATION_TIMEOUT_MS = 5000;
 
-    /** More than this would keep the controller from other work for long; a client that wants more asks again. */
-    private static final int MOST_CREATED = 1000;
-
     /**
-     * The heap for one partition with its lists while the response is built; and for a topic, with its entry among the described
-     * ones.
+     * The maximum number of topics that one request auto-creates, so that the controller is not blocked for long.
+     * Clients retry for the rest.
      */
+    private static final int MAX_AUTO_CREATED = 1000;
+
+    /** The estimated heap sizes of one partition and of one topic while the response is built. */
     private static final long PARTITION_BYTES = 200;
 
     private static final long TOPIC_BYTES = 160;
@@ -142,7 +145,7 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
         return request.topics() == null || (version == 0 && request.topics().isEmpty());
     }
 
-    /** The topics that are to be created for this request; {@code refused} gets those that would be, if only its sender might create them. */
+    /** Returns the topics to auto-create. Adds those that the client is not authorized to create to {@code refused}. */
     private Set<String> creatable(
             MetadataRequestData request, short version, Permissions sender, Map<String, Errors> refused) {
         boolean wanted = autoCreate && (version < 4 || request.allowAutoTopicCreation());
@@ -163,14 +166,14 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
             }
             if (!mayCreateAll && !sender.onTopic(AclOperation.CREATE, name)) {
                 refused.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);
-            } else if (names.size() < MOST_CREATED && !Topic.isInternal(name)) {
+            } else if (names.size() < MAX_AUTO_CREATED && !Topic.isInternal(name)) {
                 names.add(name);
             }
         }
         return names;
     }
 
-    /** Creates topics with the cluster's defaults; completes with why those were not created that were not. */
+    /** Creates topics with the cluster's defaults. Completes with the errors of those that failed. */
     private Future<Map<String, Errors>> create(Set<String> names) {
         List<NewTopic> topics = names.stream()
                 .map(name -> new NewTopic(name, -1, -1, new TreeMap<>(), Map.of()))
@@ -193,7 +196,7 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
                     }
                     return errors;
                 },
-                // Retriable: the client asks again, and again sets off the creation.
+                // The topics stay unknown, so the client retries, which triggers the creation again.
                 refused -> Map.of());
     }
 
@@ -255,8 +258,10 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
         if (reachable.image().topics().containsKey(name)) {
             return described(reachable, name, sender, operations);
         }
-        Errors name1 = nameError(name);
-        Errors error = name1 != Errors.NONE ? name1 : creation.getOrDefault(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        Errors invalidName = nameError(name);
+        Errors error = invalidName != Errors.NONE
+                ? invalidName
+                : creation.getOrDefault(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
         // Another request created it, and this node's image does not have it yet.
         Errors reported = error == Errors.TOPIC_ALREADY_EXISTS ? Errors.LEADER_NOT_AVAILABLE : error;
         MetadataResponseTopic missing = failed(name, Uuid.ZERO_UUID, reported);
@@ -280,10 +285,10 @@ public record MetadataApi(MetadataView metadata, ControllerClient controller, Au
     private static MetadataResponsePartition partition(Reachable reachable, PartitionImage partition) {
         Errors error = reachable.leaderError(partition);
         // LISTENER_NOT_FOUND came with v6; older clients understand only that there is no leader for them.
-        boolean tells =
+        boolean knowsError =
                 error != Errors.LISTENER_NOT_FOUND || reachable.context().apiVersion() >= 6;
         return new MetadataResponsePartition()
-                .setErrorCode((tells ? error : Errors.LEADER_NOT_AVAILABLE).code())
+                .setErrorCode((knowsError ? error : Errors.LEADER_NOT_AVAILABLE).code())
                 .setPartitionIndex(partition.index())
                 .setLeaderId(error == Errors.NONE ? partition.leader() : PartitionImage.NO_LEADER)
                 .setLeaderEpoch(partition.leaderEpoch())

@@ -35,16 +35,16 @@ import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * AddPartitionsToTxn, key 24, versions 0 to 5: partitions join a transaction, all of them or none; if one is at fault the others hear
- * OPERATION_NOT_ATTEMPTED.
+ * AddPartitionsToTxn, key 24, versions 0 to 5: adds partitions to a transaction, atomically. If one fails, the others
+ * get OPERATION_NOT_ATTEMPTED.
  *
- * <p>Versions 4 and 5 are for nodes, which may ask about several transactions at once (KIP-890): to add partitions that were written to, or only to know
- * whether they belong to the transaction.
+ * <p>Versions 4 and 5 are sent between nodes, and may cover several transactions (KIP-890). They add the partitions
+ * that a producer writes to, or only verify that these belong to the transaction.
  */
 public record AddPartitionsToTxnApi(TransactionCoordinators transactions, MetadataView metadata, Authorizer authorizer)
         implements KafkaApi<AddPartitionsToTxnRequestData> {
 
-    private static final int FIRST_OF_NODES = 4;
+    private static final int FIRST_BETWEEN_NODES = 4;
 
     @Override
     public ApiKeys key() {
@@ -53,7 +53,7 @@ public record AddPartitionsToTxnApi(TransactionCoordinators transactions, Metada
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, AddPartitionsToTxnRequestData request) {
-        if (context.apiVersion() < FIRST_OF_NODES) {
+        if (context.apiVersion() < FIRST_BETWEEN_NODES) {
             AddPartitionsToTxnTransaction only = new AddPartitionsToTxnTransaction()
                     .setTransactionalId(request.v3AndBelowTransactionalId())
                     .setProducerId(request.v3AndBelowProducerId())
@@ -104,7 +104,7 @@ public record AddPartitionsToTxnApi(TransactionCoordinators transactions, Metada
                         transaction.producerId(),
                         transaction.producerEpoch(),
                         partitions,
-                        context.apiVersion() < FIRST_OF_NODES
+                        context.apiVersion() < FIRST_BETWEEN_NODES
                                 ? new Protocol.SharedEpoch(context.connectionId())
                                 : new Protocol.OwnEpoch());
         return transactions

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** DescribeTransactions, key 65, version 0 (KIP-664): what the coordinator knows of transactional ids. */
+/** DescribeTransactions, key 65, version 0 (KIP-664): returns the coordinator's state of transactional ids. */
 public record DescribeTransactionsApi(TransactionCoordinators transactions, Authorizer authorizer)
         implements KafkaApi<DescribeTransactionsRequestData> {
 

@@ -35,7 +35,7 @@ public record InitProducerIdApi(
         int maxTransactionTimeoutMs)
         implements KafkaApi<InitProducerIdRequestData> {
 
-    /** For a producer id and its epoch; a producer names both or neither. */
+    /** An unset producer id or epoch. A request must set both or neither. */
     private static final int NONE = -1;
 
     @Override

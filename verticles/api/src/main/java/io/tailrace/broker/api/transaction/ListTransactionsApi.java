@@ -25,8 +25,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * ListTransactions, key 66, versions 0 to 2: the transactional ids that this node coordinates; clients ask every node. Only those that have been open for
- * so long from version 1 on (KIP-994), by a pattern from version 2 on (KIP-1152).
+ * ListTransactions, key 66, versions 0 to 2: the transactional ids that this node coordinates; clients ask every node.
+ * Version 1 adds a filter by duration (KIP-994), and version 2 one by pattern (KIP-1152).
  */
 public record ListTransactionsApi(TransactionCoordinators transactions, Authorizer authorizer)
         implements KafkaApi<ListTransactionsRequestData> {

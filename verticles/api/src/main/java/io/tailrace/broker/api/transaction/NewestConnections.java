@@ -7,26 +7,29 @@ import java.util.Map;
 /**
  * Detects delayed TxnOffsetCommits, where all transactions of a producer share one epoch.
  *
- * <p>A client that hears nothing gives up its connection and commits its offsets once more by a newer one. The first request may still arrive when the producer
- * is in its next transaction, and would take its offsets back. So a producer that comes by an older connection than its newest is asked to come again: one
- * that uses several does, one that has given up the connection does not. Safe from any thread.
+ * <p>A client that gets no response abandons its connection and repeats the commit on a new one. The first request may
+ * still arrive during the producer's next transaction, and would rewind its offsets. So a request on any but the
+ * producer's newest connection gets a retriable error once. A client that really uses that connection retries; on an
+ * abandoned one there is no retry. Thread-safe.
  */
 final class NewestConnections {
 
-    /** Producers that are remembered: those that came last. */
-    static final int MOST = 10_000;
+    /** The maximum number of tracked producers. The least recently seen one is evicted. */
+    static final int MAX_PRODUCERS = 10_000;
 
-    /** @param askedAgain the older connection by which the producer was asked to come again; 0 if it was not */
+    /**
+     * @param askedAgain the older connection on which the producer was told to retry, or 0
+     */
     private record Known(long newest, long askedAgain) {}
 
     private final Map<Long, Known> byProducer = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Known> eldest) {
-            return size() > MOST;
+            return size() > MAX_PRODUCERS;
         }
     };
 
-    /** Whether a request may count; otherwise the producer is to be asked to send it again. */
+    /** Returns true if the request may proceed, and false if the producer must retry it. */
     synchronized boolean isTimely(long producerId, long connectionId) {
         Known known = byProducer.get(producerId);
         if (known == null || connectionId > known.newest()) {

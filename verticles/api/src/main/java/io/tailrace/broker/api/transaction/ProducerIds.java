@@ -13,10 +13,11 @@ import java.util.ArrayDeque;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Producer ids, handed out from blocks that the controller gives to this node alone. A restarted node asks for a new block and leaves the rest
- * of the old one unused: ids are plenty, and an id handed out twice would let one producer's batches pass for another's duplicates.
+ * Producer ids, handed out from blocks that the controller gives to this node alone. A restarted node asks for a new
+ * block and leaves the rest of the old one unused: ids are plentiful, and an id handed out twice would let one
+ * producer's batches pass for another's duplicates.
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class ProducerIds {
 
@@ -36,14 +37,14 @@ public final class ProducerIds {
         this.nodeId = nodeId;
     }
 
-    /** No block could be had now; worth another try. */
+    /** The controller could not allocate a block of ids. The caller may retry. */
     static final class UnavailableException extends RuntimeException {
         UnavailableException(Errors error) {
             super("the controller gave no producer ids: " + error, null, false, false);
         }
     }
 
-    /** The next id; fails with {@link UnavailableException}. */
+    /** Returns the next id; fails with {@link UnavailableException}. */
     public Future<Long> next() {
         Promise<Long> promise = Promise.promise();
         boolean ask;

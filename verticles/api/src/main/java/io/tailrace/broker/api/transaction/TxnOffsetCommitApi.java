@@ -31,14 +31,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * TxnOffsetCommit, key 28, versions 0 to 6: offsets that count if a transaction commits. The transaction must be ongoing and
- * include the group, or the offsets would stay pending for ever. From version 5 this node adds the group (KIP-890); before, it
- * verifies that the producer did (AddOffsetsToTxn). Version 3 adds members and their generation (KIP-447), version 6 topic ids
- * (KIP-1319).
+ * TxnOffsetCommit, key 28, versions 0 to 6: commits offsets as part of a transaction. The transaction must be ongoing
+ * and include the group, or the offsets would stay pending for ever. From version 5 this node adds the group (KIP-890);
+ * before, it verifies that the producer did (AddOffsetsToTxn). Version 3 adds members and their generation (KIP-447),
+ * version 6 topic ids (KIP-1319).
  */
 public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequestData> {
 
-    private static final long AS_LONG_AS_OTHERS = -1;
+    private static final long DEFAULT_RETENTION = -1;
     private static final int FIRST_WITH_ABORTABLE = 4;
     private static final int FIRST_THAT_ADDS_PARTITIONS = 5;
     private static final int FIRST_WITH_TOPIC_IDS = 6;
@@ -130,8 +130,9 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
     }
 
     /**
-     * Whether the transaction began at the source of a mirror, where the switch aborted it. The producer would retry UNKNOWN_TOPIC_ID with the
-     * same id for ever. As a fenced producer it fails at once, and Kafka Streams replaces it.
+     * Returns true if the transaction began at the source of a mirror, where the switch aborted it. The producer would
+     * retry UNKNOWN_TOPIC_ID with the same id for ever. As a fenced producer it fails at once, and Kafka Streams
+     * replaces it.
      */
     private static boolean namesTopicOfSource(TxnOffsetCommitRequestData request, ClusterImage image) {
         List<String> unknown = request.topics().stream()
@@ -182,7 +183,7 @@ public final class TxnOffsetCommitApi implements KafkaApi<TxnOffsetCommitRequest
                         request.groupInstanceId(),
                         request.generationIdOrMemberEpoch(),
                         context.apiVersion(),
-                        AS_LONG_AS_OTHERS,
+                        DEFAULT_RETENTION,
                         request.producerId(),
                         request.producerEpoch(),
                         offsets))

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class InTurnTest {
+class RequestSequencerTest {
 
-    private final InTurn order = new InTurn();
+    private final RequestSequencer order = new RequestSequencer();
     private final List<String> begun = new ArrayList<>();
 
     private Future<Void> run(long connectionId, String name, Future<Void> step) {

@@ -64,16 +64,16 @@ class ClientMetricsTest {
         push(
                 CLIENT,
                 0,
-                IntStream.range(0, 2 * ClientMetrics.MOST_SAMPLES)
+                IntStream.range(0, 2 * ClientMetrics.MAX_SAMPLES)
                         .mapToObj(i -> sample("m", Map.of("i", Integer.toString(i)), i))
                         .toArray(Sample[]::new));
-        assertThat(clients.text(1).lines()).hasSize(2 + ClientMetrics.MOST_SAMPLES);
+        assertThat(clients.text(1).lines()).hasSize(2 + ClientMetrics.MAX_SAMPLES);
         assertThat(clients.mayPush(CLIENT, INTERVAL_MS, false, 1)).isFalse();
         assertThat(clients.mayPush(CLIENT, INTERVAL_MS, true, 1))
                 .as("the last push")
                 .isTrue();
         assertThat(clients.mayPush(CLIENT, INTERVAL_MS, true, 1)).isFalse();
-        for (int i = 1; i < ClientMetrics.MOST_CLIENTS; i++) {
+        for (int i = 1; i < ClientMetrics.MAX_CLIENTS; i++) {
             assertThat(clients.mayPush(new Uuid(5, i), INTERVAL_MS, false, 1)).isTrue();
         }
         assertThat(clients.mayPush(new Uuid(6, 6), INTERVAL_MS, false, 1)).isFalse();

@@ -29,7 +29,7 @@ class NewestConnectionsTest {
     @Test
     void remembersSoManyProducersAndNoMore() {
         assertThat(connections.isTimely(PRODUCER, 2)).isTrue();
-        for (int other = 0; other < NewestConnections.MOST; other++) {
+        for (int other = 0; other < NewestConnections.MAX_PRODUCERS; other++) {
             assertThat(connections.isTimely(100 + other, 2)).isTrue();
         }
         assertThat(connections.isTimely(PRODUCER, 1)).as("forgotten").isTrue();
