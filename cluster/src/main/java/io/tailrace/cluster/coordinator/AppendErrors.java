@@ -8,7 +8,7 @@ final class AppendErrors {
 
     private AppendErrors() {}
 
-    /** Whether the error proves that nothing was written. Everything else may be in the log now or later. */
+    /** Returns true if the error proves that nothing was written. Everything else may be in the log now or later. */
     static boolean provesNothingWritten(Errors error) {
         return switch (error) {
             case NOT_ENOUGH_REPLICAS,

@@ -12,17 +12,18 @@ import org.apache.kafka.common.protocol.Errors;
 public sealed interface CoordinatorEffect<A> {
 
     /**
-     * Read the partition from its first record to the end that the log has now, and wait until the high watermark is there: what an earlier
-     * append of unknown fate left in the log is part of the state. Feed it back in bounded parts as {@link CoordinatorEvent.Replayed}, each
-     * read after the last was taken in, then {@link CoordinatorEvent.LoadFinished}.
+     * Read the partition up to its current end, and wait until the high watermark has reached that end. An earlier
+     * append with an unknown outcome may be in the log, and is then part of the state. Deliver the records in bounded
+     * {@link CoordinatorEvent.Replayed} events, one at a time, and then {@link CoordinatorEvent.LoadFinished}.
      *
-     * @param loadId goes back with every event of this load; a newer load makes older ones void
+     * @param loadId must be returned with every event of this load; a newer load supersedes older ones
      */
     record Load<A>(long loadId, int leaderEpoch) implements CoordinatorEffect<A> {}
 
     /**
-     * Write to the partition with acks=all, fenced by the leader epoch; answer with {@link CoordinatorEvent.Committed} once the batch is below
-     * the high watermark, or {@link CoordinatorEvent.AppendFailed}. There is never more than one append under way.
+     * Write to the partition with acks=all, fenced by the leader epoch; answer with {@link CoordinatorEvent.Committed}
+     * once the batch is below the high watermark, or {@link CoordinatorEvent.AppendFailed}. There is never more than
+     * one append in flight.
      */
     record Append<A>(long batchId, int leaderEpoch, Batch batch) implements CoordinatorEffect<A> {}
 

@@ -23,7 +23,7 @@ public final class CoordinatorRecordCodec {
 
     /** Creates the key and value objects for a topic's record types. */
     public interface Types {
-        /** An empty key of this type; empty if the type is not known. */
+        /** Returns an empty key of this type; empty if the type is not known. */
         Optional<ApiMessage> newKey(short type);
 
         /** Returns an empty value of this type, which {@link #newKey} must know. */

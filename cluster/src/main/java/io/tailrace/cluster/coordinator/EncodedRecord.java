@@ -14,7 +14,7 @@ public record EncodedRecord(byte[] key, byte @Nullable [] value) {
     /** An upper bound for a record's overhead in a batch: length, attributes, deltas and header count. */
     private static final int OVERHEAD_BYTES = 32;
 
-    /** Upper bound of the bytes that this record adds to a batch. */
+    /** Returns an upper bound for the bytes that this record adds to a batch. */
     public int sizeBytes() {
         return OVERHEAD_BYTES + key.length + (value == null ? 0 : value.length);
     }

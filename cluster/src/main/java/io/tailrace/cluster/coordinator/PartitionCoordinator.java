@@ -101,7 +101,7 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
         return phase == Phase.ACTIVE;
     }
 
-    /** The state, for metrics and tests; null unless loading or active. */
+    /** Returns the state, for metrics and tests; null unless loading or active. */
     public @Nullable CoordinatorState<Q, A, F> state() {
         return state;
     }
@@ -127,8 +127,8 @@ public final class PartitionCoordinator<Q, A, F> implements Machine<CoordinatorE
     }
 
     /**
-     * As {@link #step(CoordinatorEvent, long)}, with the system clock for the times in records. Timers follow the steady clock alone, so that a
-     * step of the system clock does not end the sessions of members.
+     * As {@link #step(CoordinatorEvent, long)}, with the system clock for the times in records. Timers follow the
+     * steady clock alone, so that a step of the system clock does not end the sessions of members.
      */
     public List<CoordinatorEffect<A>> step(CoordinatorEvent<Q> event, long steadyMs, long systemMs) {
         systemAheadMs = systemMs - steadyMs;

@@ -39,7 +39,7 @@ public final class UndoJournal {
         return recording;
     }
 
-    /** The position after the last change. */
+    /** Returns the position after the last change. */
     long mark() {
         return forgotten + entries.size();
     }

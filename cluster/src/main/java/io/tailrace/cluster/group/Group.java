@@ -17,10 +17,10 @@ public interface Group {
     /** Returns the protocol implementation that handles this group. */
     GroupKind kind();
 
-    /** The protocol type ({@code consumer}, {@code connect}, …); empty for a group that only holds offsets. */
+    /** Returns the protocol type ({@code consumer}, {@code connect}, …); empty for a group that only holds offsets. */
     String protocolType();
 
-    /** The state by Kafka's name, as ListGroups shows it. */
+    /** Returns the state by Kafka's name, as ListGroups shows it. */
     String stateName();
 
     /** Returns true if the group has no members. */

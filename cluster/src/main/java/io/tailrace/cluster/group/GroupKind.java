@@ -8,11 +8,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A kind of group: the extension point for protocols. {@link GroupMachine} hands each request, record, timer and follow-up to one kind.
+ * A kind of group: the extension point for protocols. {@link GroupMachine} hands each request, record, timer and
+ * follow-up to one kind.
  *
- * <p><b>Which kind handles a request.</b> The kind of the group that exists under this id, if it {@linkplain #serves serves} the request (a consumer
- * group may serve classic joins, for migration); else the first kind registered that serves it. That kind then meets a group of another kind
- * under the id, and either takes it over ({@link GroupTable#put} replaces) or answers with the error that Kafka gives.
+ * <p><b>Which kind handles a request.</b> The kind of the group that exists under this id, if it {@linkplain #serves
+ * serves} the request (a consumer group may serve classic joins, for migration); else the first kind registered that
+ * serves it. That kind then meets a group of another kind under the id, and either takes it over
+ * ({@link GroupTable#put} replaces) or answers with the error that Kafka gives.
  *
  * <p>The rules of {@link io.tailrace.cluster.coordinator.CoordinatorState} hold: replicated state changes in {@link #apply} alone.
  */

@@ -14,8 +14,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of Kafka's protocol for one group, as the client sent it. The handler has checked that the client may send it. The answer is a
- * {@link KafkaResponse}.
+ * A request of Kafka's protocol for one group, as the client sent it. The handler has checked that the client may send
+ * it. The answer is a {@link KafkaResponse}.
  *
  * @param message the request, such as {@code ConsumerGroupHeartbeatRequestData}; the coordinator does not change it
  */
@@ -37,7 +37,7 @@ public record KafkaRequest(String groupId, ApiMessage message, Client client) im
         }
     }
 
-    /** Whether the request is of the classic protocol: JoinGroup, SyncGroup, Heartbeat or LeaveGroup. */
+    /** Returns true if the request is of the classic protocol: JoinGroup, SyncGroup, Heartbeat or LeaveGroup. */
     public boolean isClassic() {
         return message instanceof JoinGroupRequestData
                 || message instanceof SyncGroupRequestData

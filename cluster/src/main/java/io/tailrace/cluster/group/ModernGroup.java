@@ -35,16 +35,16 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
 
         String memberId();
 
-        /** The epoch of the member's next heartbeat. */
+        /** Returns the epoch of the member's next heartbeat. */
         int memberEpoch();
 
-        /** The previous epoch, which the member still uses if it missed a response. */
+        /** Returns the previous epoch, which the member still uses if it missed a response. */
         int previousEpoch();
 
-        /** The partitions or tasks that the member may own. */
+        /** Returns the partitions or tasks that the member may own. */
         Set<?> assigned();
 
-        /** Whether a later release wrote a state that this one does not know. */
+        /** Returns true if a later release wrote a state that this one does not know. */
         default boolean hasUnknownState() {
             return false;
         }
@@ -54,7 +54,7 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
             return null;
         }
 
-        /** Whether the member uses the classic protocol, in which its epoch is a generation. */
+        /** Returns true if the member uses the classic protocol, in which its epoch is a generation. */
         default boolean usesClassic() {
             return false;
         }
@@ -148,14 +148,14 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         return targetEpoch.get();
     }
 
-    /** When the target assignment was made, milliseconds since the epoch; 0 if that is not known. */
+    /** Returns when the target assignment was made, milliseconds since the epoch; 0 if that is not known. */
     public long targetMs() {
         return targetMs;
     }
 
     /**
-     * Whether the group needs a new target assignment, and the last one is old enough. If the last one has a time in the future, the clock of its
-     * node was fast, and it does not delay the next one.
+     * Returns true if the group needs a new target assignment, and the last one is old enough. If the last one has a
+     * time in the future, the clock of its node was fast, and it does not delay the next one.
      */
     public boolean isTargetDue(long nowMs, int intervalMs) {
         return epoch() > targetEpoch() && (nowMs < targetMs || nowMs - targetMs >= intervalMs);
@@ -174,14 +174,14 @@ public abstract class ModernGroup<M extends ModernGroup.Member, T> implements Gr
         return memberId == null ? null : members.get(memberId);
     }
 
-    /** Sorted by member id. */
+    /** Returns the members, sorted by id. */
     public List<M> members() {
         return members.values().stream()
                 .sorted(Comparator.comparing(Member::memberId))
                 .toList();
     }
 
-    /** A view of all members. */
+    /** Returns a view of all members. */
     protected Collection<M> anyOrder() {
         return members.values();
     }

@@ -204,17 +204,17 @@ public final class OffsetTable {
         return found;
     }
 
-    /** Whether an open transaction has staged an offset here. */
+    /** Returns true if an open transaction has staged an offset here. */
     public boolean isStaged(String groupId, TopicPartition partition) {
         return !stagers(groupId, partition).isEmpty();
     }
 
-    /** Whether an open transaction has staged any offset of this group. */
+    /** Returns true if an open transaction has staged any offset of this group. */
     public boolean hasStaged(String groupId) {
         return stagers.containsKey(groupId);
     }
 
-    /** Groups that have offsets, in no order. */
+    /** Returns the groups that have offsets, in no particular order. */
     public List<String> groupIds() {
         return List.copyOf(committed.keys());
     }

@@ -94,8 +94,8 @@ final class Acquisition {
     }
 
     /**
-     * How many records of a range are delivered together. A record that crashes its consumer must not use up the deliveries of
-     * its neighbours. So failed records go out in ever smaller parts, and alone the last time.
+     * Returns how many records of a range are delivered together. A record that crashes its consumer must not use up
+     * the deliveries of its neighbours. So failed records go out in ever smaller parts, and alone the last time.
      */
     private long portion(InFlight range) {
         int suspicion = Math.max(MIN_SUSPECT_DELIVERIES, limits.deliveries() / 2);

@@ -25,7 +25,7 @@ public enum DeliveryState {
         return code;
     }
 
-    /** Whether nothing more is to be done about the record. */
+    /** Returns true if the record is finished, and needs no further delivery or dead letter. */
     public boolean isFinal() {
         return this == ACKNOWLEDGED || this == ARCHIVED;
     }

@@ -26,12 +26,12 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return state == DeliveryState.ACQUIRED && holder.equals(member);
     }
 
-    /** Whether they may be delivered now. */
+    /** Returns true if they may be delivered now. */
     boolean isReady() {
         return state == DeliveryState.AVAILABLE && untilMs == 0;
     }
 
-    /** These records in another state, without a holder. */
+    /** Returns this range in another state, without a holder. */
     InFlight as(DeliveryState next) {
         return unheld(first, last, next, deliveries);
     }
@@ -49,7 +49,10 @@ record InFlight(long first, long last, DeliveryState state, int deliveries, Stri
         return new InFlight(from, to, state, deliveries, holder, untilMs, sinceMs);
     }
 
-    /** Whether this range and the next can be merged without loss. Finished records merge whatever their outcome was. */
+    /**
+     * Returns true if this range and the next can be merged without loss. Finished records merge whatever their outcome
+     * was.
+     */
     boolean isLike(InFlight next) {
         return state.isFinal() && next.state.isFinal()
                 || state == next.state

@@ -22,12 +22,12 @@ final class InFlightRanges {
         return byFirst.size();
     }
 
-    /** How many records are acquired. */
+    /** Returns the number of acquired records. */
     long locked() {
         return locked;
     }
 
-    /** How many records are on their way to the dead letters. */
+    /** Returns the number of records that wait to be written to the dead-letter topic. */
     long archiving() {
         return archiving;
     }

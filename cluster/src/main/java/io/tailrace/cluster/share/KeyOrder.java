@@ -31,7 +31,7 @@ final class KeyOrder {
         knownTo = startOffset;
     }
 
-    /** The first offset whose key is not known. */
+    /** Returns the first offset whose key is not known. */
     long knownTo() {
         return knownTo;
     }

@@ -21,7 +21,7 @@ public record ShareKey(String groupId, Uuid topicId, int partition) {
                 : Optional.empty();
     }
 
-    /** The partition of {@code __share_group_state} that keeps it, as Kafka computes it. */
+    /** Returns the partition of {@code __share_group_state} that keeps it, as Kafka computes it. */
     public int home(int partitionCount) {
         return ((groupId + ":" + topicId + ":" + partition).hashCode() & Integer.MAX_VALUE) % partitionCount;
     }

@@ -9,28 +9,30 @@ package io.tailrace.cluster.share;
  * @param locks the maximum number of acquired records in a partition [share.partition.max.record.locks]
  * @param pauseMs the backoff after a record's first failed delivery; it doubles with each further one
  *     [share.retry.backoff.ms]
- * @param longestPauseMs the maximum backoff [share.retry.backoff.max.ms]
+ * @param maxPauseMs the maximum backoff [share.retry.backoff.max.ms]
  * @param deadLetters true if abandoned records go to a topic [errors.deadletterqueue.topic.name]
  */
-public record ShareLimits(int lockMs, int deliveries, int locks, int pauseMs, int longestPauseMs, boolean deadLetters) {
+public record ShareLimits(int lockMs, int deliveries, int locks, int pauseMs, int maxPauseMs, boolean deadLetters) {
 
     public static final ShareLimits DEFAULT = new ShareLimits(30_000, 5, 2_000);
 
-    /** Without pauses and dead letters. */
+    /** Creates limits without backoff and dead letters. */
     public ShareLimits(int lockMs, int deliveries, int locks) {
         this(lockMs, deliveries, locks, 0, 0, false);
     }
 
     public ShareLimits withDeadLetters(boolean wanted) {
-        return new ShareLimits(lockMs, deliveries, locks, pauseMs, longestPauseMs, wanted);
+        return new ShareLimits(lockMs, deliveries, locks, pauseMs, maxPauseMs, wanted);
     }
 
-    /** The earliest time at which a record that is released now may be delivered again; 0 if there is no pause. */
+    /**
+     * Returns the earliest time at which a record that is released now may be delivered again; 0 if there is no pause.
+     */
     long pausedUntilMs(int times, long nowMs) {
         if (pauseMs == 0) {
             return 0;
         }
         int doublings = Math.min(30, Math.max(0, times - 1));
-        return nowMs + Math.min((long) pauseMs << doublings, Math.max(pauseMs, longestPauseMs));
+        return nowMs + Math.min((long) pauseMs << doublings, Math.max(pauseMs, maxPauseMs));
     }
 }

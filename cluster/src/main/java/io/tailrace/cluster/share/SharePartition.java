@@ -87,12 +87,12 @@ public final class SharePartition {
         return endOffset;
     }
 
-    /** How many records are acquired. */
+    /** Returns the number of acquired records. */
     public long locked() {
         return ranges.locked();
     }
 
-    /** Whether records of one key are handed out one after the other. */
+    /** Returns true if records of one key are handed out one after the other. */
     public boolean isByKey() {
         return keys != null;
     }
@@ -314,7 +314,7 @@ public final class SharePartition {
         return !back.isEmpty();
     }
 
-    /** The locked records and their holders, by offset. */
+    /** Returns the locked records and their holders, by offset. */
     public List<Lock> locks() {
         return ranges.all().stream()
                 .filter(range -> range.state() == DeliveryState.ACQUIRED)
@@ -328,7 +328,7 @@ public final class SharePartition {
                 .toList();
     }
 
-    /** When the next lock or pause ends; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns when the next lock or pause ends; {@link Long#MAX_VALUE} if there is none. */
     public long nextExpiryMs() {
         long next = Long.MAX_VALUE;
         for (InFlight range : ranges.all()) {
@@ -424,7 +424,7 @@ public final class SharePartition {
         return changed;
     }
 
-    /** The state to write. Locked records are saved as available, with their deliveries counted. */
+    /** Returns the state to write. Locked records are saved as available, with their deliveries counted. */
     public SavedShare save() {
         changed = false;
         if (keys != null) {

@@ -21,7 +21,7 @@ final class EarlyCommits {
     /** The producers that were asked to retry, by transactional id. */
     private final Map<String, ProducerIdentity> retried = new HashMap<>();
 
-    /** Whether the producer should retry; true once for each epoch. */
+    /** Returns true if the producer should retry; true once for each epoch. */
     boolean shouldRetry(End commit) {
         ProducerIdentity producer = new ProducerIdentity(commit.producerId(), commit.producerEpoch());
         return commit.protocol() instanceof OwnEpoch

@@ -26,7 +26,9 @@ final class StaleRequestFilter {
      */
     private static final int MAX_CONNECTIONS = 8;
 
-    /** By transactional id, connections by which a response went out since the id's transaction last began or ended; the oldest first. */
+    /**
+     * By transactional id, the connections that got a response since its transaction last began or ended, oldest first.
+     */
     private final Map<String, ArrayDeque<Long>> answered = new HashMap<>();
 
     /** By transactional id, the epoch that the last EndTxn assigned, until a transaction begins with it. */

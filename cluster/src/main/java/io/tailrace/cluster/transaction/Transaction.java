@@ -135,12 +135,12 @@ public record Transaction(
                 false);
     }
 
-    /** The id that the producer has in its next transaction. */
+    /** Returns the id that the producer has in its next transaction. */
     long nextProducerId() {
         return succession.next() < 0 ? producerId : succession.next();
     }
 
-    /** The epoch that the producer has in its next transaction. */
+    /** Returns the epoch that the producer has in its next transaction. */
     short nextProducerEpoch() {
         return succession.next() < 0 ? producerEpoch : 0;
     }

@@ -52,7 +52,10 @@ public sealed interface TransactionRequest {
             Protocol protocol)
             implements TransactionRequest {}
 
-    /** Whether these partitions belong to the ongoing transaction (KIP-890). Answered with {@link TransactionAnswer.Done}. */
+    /**
+     * Checks that these partitions belong to the ongoing transaction (KIP-890). Answered with
+     * {@link TransactionAnswer.Done}.
+     */
     record Verify(String transactionalId, long producerId, short producerEpoch, Set<TopicPartition> partitions)
             implements TransactionRequest {}
 
@@ -70,7 +73,9 @@ public sealed interface TransactionRequest {
             long freshProducerId)
             implements TransactionRequest {
 
-        /** Whether a producer needs a new id after a transaction of this epoch, if each has an epoch of its own. */
+        /**
+         * Returns true if a producer needs a new id after a transaction of this epoch, if each has an epoch of its own.
+         */
         public static boolean usesUpEpochs(short producerEpoch) {
             return producerEpoch >= Transaction.LAST_EPOCH;
         }
@@ -91,7 +96,9 @@ public sealed interface TransactionRequest {
     /** Reports that all markers of an ending transaction are written. Answered with {@link TransactionAnswer.Done}. */
     record Told(String transactionalId, long producerId, short producerEpoch) implements TransactionRequest {}
 
-    /** Answered with {@link TransactionAnswer.Found}: the transaction of this id, or none. */
+    /**
+     * Looks up one transactional id. Answered with {@link TransactionAnswer.Found}, which is empty for an unknown id.
+     */
     record Describe(String transactionalId) implements TransactionRequest {}
 
     /** Lists all transactions. Answered with {@link TransactionAnswer.Found}. */

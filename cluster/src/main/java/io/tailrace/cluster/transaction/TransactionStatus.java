@@ -4,7 +4,7 @@ package io.tailrace.cluster.transaction;
 import java.util.Optional;
 
 /**
- * Where a transactional id stands; numbers and names are Kafka's, in its log and in its tools.
+ * The state of a transactional id; numbers and names are Kafka's, in its log and in its tools.
  *
  * <pre>
  *   EMPTY ──> ONGOING ──> PREPARE_COMMIT ──> COMPLETE_COMMIT ──> ONGOING ...

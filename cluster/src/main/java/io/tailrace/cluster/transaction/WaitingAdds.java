@@ -35,7 +35,7 @@ final class WaitingAdds {
         return waiting.size() < MAX_WAITING && waiting.add(new Waiting(request, ticket));
     }
 
-    /** Whether any request of this id waits. */
+    /** Returns true if any request of this id waits. */
     boolean isAwaited(String transactionalId) {
         return byId.containsKey(transactionalId);
     }

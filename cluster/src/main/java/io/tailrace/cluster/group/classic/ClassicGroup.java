@@ -51,7 +51,7 @@ final class ClassicGroup implements Group {
     /** Members of this generation that have not sent SyncGroup yet. */
     private final Set<String> unsynced = new LinkedHashSet<>();
 
-    /** While the first rebalance of an empty group waits for more members; null otherwise. */
+    /** Set while the first rebalance of an empty group waits for more members, otherwise null. */
     private @Nullable InitialDelay initialDelay;
 
     private boolean memberAdded;
@@ -131,7 +131,7 @@ final class ClassicGroup implements Group {
         leader = null;
     }
 
-    /** The members in the form that other kinds of groups take over. */
+    /** Returns the members in the form that other kinds of groups take over. */
     Roster roster() {
         return new Roster(
                 generation,
@@ -167,7 +167,10 @@ final class ClassicGroup implements Group {
         return generation;
     }
 
-    /** Whether the members are from another cluster, and none has named its generation yet. Other groups have no protocol before generation 1. */
+    /**
+     * Returns true if the members are from another cluster, and none has named its generation yet. Other groups have no
+     * protocol before generation 1.
+     */
     boolean lacksGeneration() {
         return generation == 0 && protocolName != null;
     }
@@ -229,7 +232,10 @@ final class ClassicGroup implements Group {
 
     // Protocols.
 
-    /** Whether a client may be a member: its protocol type is the group's, and all members know one of its protocols. */
+    /**
+     * Returns true if a client may be a member: its protocol type is the group's, and all members know one of its
+     * protocols.
+     */
     boolean admits(JoinGroupRequestData join) {
         if (join.protocolType().isEmpty() || join.protocols().isEmpty()) {
             return false;
@@ -257,10 +263,10 @@ final class ClassicGroup implements Group {
         members.values()
                 .forEach(member -> member.vote(candidates).ifPresent(vote -> votes.merge(vote, 1, Integer::sum)));
         String elected = "";
-        int most = -1;
+        int maxVotes = -1;
         for (Map.Entry<String, Integer> candidate : votes.entrySet()) {
-            if (candidate.getValue() > most) {
-                most = candidate.getValue();
+            if (candidate.getValue() > maxVotes) {
+                maxVotes = candidate.getValue();
                 elected = candidate.getKey();
             }
         }
@@ -355,8 +361,8 @@ final class ClassicGroup implements Group {
     }
 
     /**
-     * Whether all members have joined, including those that have only got their id yet. A group without members does
-     * not wait for these.
+     * Returns true if all members have joined, including those that have only got their id yet. A group without members
+     * does not wait for these.
      */
     boolean everyoneJoined() {
         return members.isEmpty()
@@ -367,7 +373,7 @@ final class ClassicGroup implements Group {
         return members.values().stream().filter(ClassicMember::awaitsJoin).count();
     }
 
-    /** The longest rebalance timeout of the members. */
+    /** Returns the longest rebalance timeout of the members. */
     int rebalanceTimeoutMs() {
         return members.values().stream()
                 .mapToInt(ClassicMember::rebalanceTimeoutMs)
@@ -504,7 +510,7 @@ final class ClassicGroup implements Group {
         return abandoned ? new OffsetAge(offset.commitMs()) : OffsetAge.IN_USE;
     }
 
-    /** The topics that the members subscribe to; empty if the coordinator cannot read the subscriptions. */
+    /** Returns the topics that the members subscribe to; empty if the coordinator cannot read the subscriptions. */
     private Optional<Set<String>> subscribedTopics() {
         return protocolType.equals(CONSUMER) ? Subscriptions.topics(members.values(), protocolName) : Optional.empty();
     }

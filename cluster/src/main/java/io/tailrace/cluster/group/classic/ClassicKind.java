@@ -72,7 +72,7 @@ public final class ClassicKind implements GroupKind {
         return handover;
     }
 
-    /** A classic group without members, not in the table yet. */
+    /** Returns a classic group without members, not in the table yet. */
     public Group newGroup(String groupId) {
         return new ClassicGroup(groupId, this, groups.journal());
     }
@@ -272,12 +272,12 @@ public final class ClassicKind implements GroupKind {
         return response;
     }
 
-    /** Whether a new member must join a second time, with the id from its first response. */
+    /** Returns true if a new member must join a second time, with the id from its first response. */
     public static boolean needsKnownId(Client client) {
         return client.apiVersion() >= Joins.FIRST_WITH_KNOWN_IDS;
     }
 
-    /** The part of the response to LeaveGroup that is about one member. */
+    /** Returns the part of the response to LeaveGroup that is about one member. */
     public static MemberResponse left(MemberIdentity member, Errors error) {
         return new MemberResponse()
                 .setMemberId(member.memberId())
@@ -418,7 +418,7 @@ public final class ClassicKind implements GroupKind {
         });
     }
 
-    /** The group if it still waits for this assignment. */
+    /** Returns the group if it still waits for this assignment. */
     private Optional<ClassicGroup> waiting(AssignmentStored about) {
         return find(about.groupId())
                 .filter(group -> group.storingAssignment()

@@ -48,7 +48,7 @@ final class ClassicMember {
         this.rebalanceTimeoutMs = rebalanceTimeoutMs;
     }
 
-    /** This member under another id, without its waiting requests. */
+    /** Returns this member under another id, without its waiting requests. */
     ClassicMember renamed(String newMemberId) {
         ClassicMember renamed = new ClassicMember(
                 newMemberId, instanceId, clientId, clientHost, protocols, sessionTimeoutMs, rebalanceTimeoutMs);
@@ -78,7 +78,7 @@ final class ClassicMember {
         return protocols.stream().filter(known -> known.name().equals(protocol)).findFirst();
     }
 
-    /** The first protocol in its list that every member knows. */
+    /** Returns the first protocol in its list that every member knows. */
     Optional<String> vote(List<String> candidates) {
         return protocols.stream()
                 .map(ClassicProtocol::name)
@@ -156,7 +156,7 @@ final class ClassicMember {
         assignment = bytes;
     }
 
-    /** Whether its connection closed, and no request came since. */
+    /** Returns true if its connection closed, and no request came since. */
     boolean isDisconnected() {
         return disconnected;
     }

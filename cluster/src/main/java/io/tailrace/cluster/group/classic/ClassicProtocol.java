@@ -13,7 +13,7 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 @SuppressWarnings("ArrayRecordComponent")
 public record ClassicProtocol(String name, byte[] metadata) {
 
-    /** In the member's order of preference. */
+    /** Returns the protocols of a request, in the member's order of preference. */
     public static List<ClassicProtocol> of(JoinGroupRequestData join) {
         return join.protocols().stream()
                 .map(protocol -> new ClassicProtocol(protocol.name(), protocol.metadata()))

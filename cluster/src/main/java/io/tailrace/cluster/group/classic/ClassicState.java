@@ -17,8 +17,8 @@ package io.tailrace.cluster.group.classic;
  *     -> PREPARING        a member joins, changes, leaves, disappears, or never sends SyncGroup (KAFKA-9752)
  * </pre>
  *
- * <p>Kafka has a fifth state, Dead, for groups that are being removed. Here only old versions of DescribeGroups return it, for groups that do
- * not exist. A test writes the responses in each state to docs/generated/group-states.md.
+ * <p>Kafka has a fifth state, Dead, for groups that are being removed. Here only old versions of DescribeGroups return
+ * it, for groups that do not exist. A test writes the responses in each state to docs/generated/group-states.md.
  */
 public enum ClassicState {
     EMPTY("Empty"),

@@ -50,14 +50,14 @@ public final class Handover {
         return joins.refusal(join);
     }
 
-    /** Whether a classic group may have so many members. */
+    /** Returns true if a classic group may have this many members. */
     public boolean hasRoomFor(int members) {
         return members <= rules.maxSize();
     }
 
     /**
-     * The members that would migrate; empty unless it is a classic group whose members are of protocol type {@code
-     * consumer}.
+     * Returns the members that would migrate; empty unless it is a classic group whose members are of protocol type
+     * {@code consumer}.
      */
     public Optional<Roster> roster(Group group) {
         if (!(group instanceof ClassicGroup classic)) {
@@ -68,8 +68,8 @@ public final class Handover {
     }
 
     /**
-     * Whether an assignment is on its way to the log. A migration has to wait for the result, because it decides what
-     * the members own.
+     * Returns true if an assignment is on its way to the log. A migration has to wait for the result, because it
+     * decides what the members own.
      */
     public boolean isStoring(Group group) {
         return group instanceof ClassicGroup classic && classic.storingAssignment();

@@ -36,7 +36,8 @@ final class MemberMemory {
             bytes += MEMBER_BYTES + memberId.length();
         }
         for (ClassicMember member : group.members()) {
-            bytes += MEMBER_BYTES + 2L * member.memberId().length(); // the id begins with the client id
+            bytes += MEMBER_BYTES
+                    + 2L * member.memberId().length(); // the id starts with the client id, which is also stored
             for (ClassicProtocol protocol : member.protocols()) {
                 bytes += PROTOCOL_BYTES + protocol.name().length() + protocol.metadata().length;
             }

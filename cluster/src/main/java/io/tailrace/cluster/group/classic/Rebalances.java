@@ -123,7 +123,7 @@ record Rebalances(GroupRules rules) {
         turn.setTimer(new ClassicTimer.SyncPhase(group.groupId()), group.rebalanceTimeoutMs());
     }
 
-    /** The response to a JoinGroup that begins the current generation. */
+    /** Returns the response to a JoinGroup that begins the current generation. */
     static JoinGroupResponseData joined(ClassicGroup group, String memberId, boolean withMembers) {
         String leader = group.leader();
         String protocol = group.protocolName();

@@ -33,7 +33,7 @@ public record Roster(int generation, @Nullable String protocolName, List<Member>
             int rebalanceTimeoutMs,
             byte[] assignment) {
 
-        /** The subscription for this protocol, or for the first one if the member does not know it. */
+        /** Returns the subscription for this protocol, or for the first one if the member does not know it. */
         public byte[] subscription(@Nullable String protocol) {
             return protocols.stream()
                     .filter(known -> known.name().equals(protocol))

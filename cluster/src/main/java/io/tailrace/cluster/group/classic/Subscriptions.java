@@ -14,7 +14,10 @@ final class Subscriptions {
 
     private Subscriptions() {}
 
-    /** The topics of all members together; empty if a member's subscription is not in the usual format (a foreign assignor's). */
+    /**
+     * Returns the topics of all members together; empty if a member's subscription is not in the usual format (a
+     * foreign assignor's).
+     */
     static Optional<Set<String>> topics(Collection<ClassicMember> members, @Nullable String protocol) {
         Set<String> topics = new HashSet<>();
         try {

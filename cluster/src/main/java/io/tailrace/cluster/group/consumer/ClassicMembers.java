@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  *   LeaveGroup  removes members of either protocol
  * </pre>
  *
- * <p>Members do not wait for each other: each one joins again until it has its target assignment. A member is removed if it does not join within
- * its rebalance timeout, or does not send SyncGroup after it joined.
+ * <p>Members do not wait for each other: each one joins again until it has its target assignment. A member is removed
+ * if it does not join within its rebalance timeout, or does not send SyncGroup after it joined.
  */
 record ClassicMembers(
         ConsumerRules rules, GroupTable groups, TopicCounts topics, ConsumerRebalance rebalance, Migration migration) {
@@ -232,7 +232,10 @@ record ClassicMembers(
         return further ? Errors.REBALANCE_IN_PROGRESS : Errors.NONE;
     }
 
-    /** Whether the member has to join again: there is a newer target assignment, or the next JoinGroup makes one. */
+    /**
+     * Returns true if the member has to join again: there is a newer target assignment, or the next JoinGroup makes
+     * one.
+     */
     private boolean isBehind(ConsumerGroup group, ConsumerMember member, long nowMs) {
         return rebalance.isTargetDue(group, nowMs) || member.assignment().memberEpoch() < group.targetEpoch();
     }

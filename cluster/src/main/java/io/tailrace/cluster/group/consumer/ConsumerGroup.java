@@ -123,7 +123,7 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
         nextReportsMs.put(memberId, atMs);
     }
 
-    /** When the member's next heartbeat is expected; {@link Long#MAX_VALUE} if that is not known. */
+    /** Returns when the member's next heartbeat is expected; {@link Long#MAX_VALUE} if that is not known. */
     long nextReportMs(String memberId) {
         return nextReportsMs.getOrDefault(memberId, Long.MAX_VALUE);
     }
@@ -200,10 +200,10 @@ final class ConsumerGroup extends ModernGroup<ConsumerMember, NavigableSet<Parti
             }
         }
         String elected = "";
-        int most = 0;
+        int maxVotes = 0;
         for (Map.Entry<String, Integer> candidate : votes.entrySet()) {
-            if (candidate.getValue() > most) {
-                most = candidate.getValue();
+            if (candidate.getValue() > maxVotes) {
+                maxVotes = candidate.getValue();
                 elected = candidate.getKey();
             }
         }

@@ -152,7 +152,7 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
         return request.memberEpoch() == JOIN_GROUP_MEMBER_EPOCH;
     }
 
-    /** Whether the member sent all its fields, as it does after an error: it may have missed its assignment. */
+    /** Returns true if the member sent all its fields, as it does after an error: it may have missed its assignment. */
     private static boolean isFull(ConsumerGroupHeartbeatRequestData request) {
         return joins(request)
                 || (request.rebalanceTimeoutMs() != -1
@@ -160,7 +160,7 @@ record ConsumerHeartbeats(GroupTable groups, ConsumerRebalance rebalance, Migrat
                         && request.topicPartitions() != null);
     }
 
-    /** The partitions that the member owns; null if the request does not say. */
+    /** Returns the partitions that the member owns; null if the request does not say. */
     static @Nullable Set<PartitionId> owned(ConsumerGroupHeartbeatRequestData request) {
         if (request.topicPartitions() == null) {
             return null;

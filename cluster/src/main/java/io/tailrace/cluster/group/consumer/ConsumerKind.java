@@ -42,8 +42,8 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
  * Consumer groups (KIP-848). Applies their records, and removes members when their timers expire. {@link ConsumerHeartbeats}
  * handles heartbeats, {@link ClassicMembers} the requests of members that use the classic protocol.
  *
- * <p>A member of the consumer protocol that joins an empty classic group replaces it; the offsets stay. {@link Migration} converts classic
- * groups that have members, and converts them back.
+ * <p>A member of the consumer protocol that joins an empty classic group replaces it; the offsets stay.
+ * {@link Migration} converts classic groups that have members, and converts them back.
  */
 public final class ConsumerKind extends ModernKind<ConsumerGroup> {
 

@@ -176,7 +176,7 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
         return group.isTargetDue(nowMs, rules.assignmentIntervalMs(topics.groupConfigs(group.groupId())));
     }
 
-    /** Step 3: makes the target assignment of the current group epoch, if it is due; only what changed is written. */
+    /** Computes the target assignment of the current group epoch if it is due, and writes the changes (step 3). */
     void retarget(ConsumerGroup group, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (!isTargetDue(group, turn.nowMs())) {
             return;
@@ -293,15 +293,15 @@ record ConsumerRebalance(ConsumerRules rules, GroupTable groups, TopicCounts top
     }
 
     /**
-     * The heartbeat interval that a member of the consumer protocol gets in each response (KIP-848).
+     * Returns the heartbeat interval that a member of the consumer protocol gets in each response (KIP-848).
      *
-     * <p>Members learn of changes only in responses to heartbeats. With one fixed interval, moving a partition takes two of
-     * them. So during a rebalance the interval is half of the time since the target assignment was made. No member waits
-     * for more than half as long again as the rebalance has taken, each change costs a member about a dozen more
-     * heartbeats, and a slow rebalance soon has the normal interval.
+     * <p>Members learn of changes only in responses to heartbeats. With one fixed interval, moving a partition takes
+     * two of them. So during a rebalance the interval is half of the time since the target assignment was made. No
+     * member waits for more than half as long again as the rebalance has taken, each change costs a member about a
+     * dozen more heartbeats, and a slow rebalance soon has the normal interval.
      *
-     * <p>The interval is up to a quarter shorter, depending on the member id, so that members that joined together do not
-     * send heartbeats together. {@link UniformAssignor} moves partitions of members with early heartbeats first.
+     * <p>The interval is up to a quarter shorter, depending on the member id, so that members that joined together do
+     * not send heartbeats together. {@link UniformAssignor} moves partitions of members with early heartbeats first.
      */
     int heartbeatIntervalMs(ConsumerGroup group, String memberId, long nowMs) {
         int normalMs = rules.heartbeatIntervalMs(topics.groupConfigs(group.groupId()));

@@ -29,7 +29,7 @@ final class EmbeddedProtocol {
      */
     record Subscribed(NavigableSet<String> topics, @Nullable String rackId, NavigableSet<PartitionId> owned) {}
 
-    /** Empty if the bytes are not a subscription. */
+    /** Parses a subscription. Returns empty if the bytes are malformed. */
     static Optional<Subscribed> subscription(byte[] bytes, TopicCounts topics) {
         try {
             ConsumerProtocolSubscription read =
@@ -62,7 +62,10 @@ final class EmbeddedProtocol {
         }
     }
 
-    /** Whether an assignment contains more than partitions: data of a custom assignor, which the coordinator cannot compute. */
+    /**
+     * Returns true if an assignment contains more than partitions: data of a custom assignor, which the coordinator
+     * cannot compute.
+     */
     static boolean hasUserData(byte[] assignment) {
         if (assignment.length == 0) {
             return false;

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *     -> classic group      the last member of the consumer protocol leaves, dies or is replaced by a classic one; epoch becomes generation
  * </pre>
  *
- * <p>Either way the old kind's records are taken away and the new kind's written in one batch, so that the log holds one group at any time.
+ * <p>Either way the old kind's records are taken away and the new kind's written in one batch, so that the log holds
+ * one group at any time.
  */
 final class Migration {
 
@@ -59,7 +60,10 @@ final class Migration {
 
     // Upgrade.
 
-    /** The reason why this member cannot join this group, which is not empty and not a consumer group; null if the group can be upgraded. */
+    /**
+     * Returns the reason why this member cannot join this group, which is not empty and not a consumer group; null if
+     * the group can be upgraded.
+     */
     @Nullable
     Refusal upgradeRefusal(Group existing, ConsumerGroupHeartbeatRequestData join) {
         if (existing.type() != GroupType.CLASSIC) {
@@ -164,9 +168,9 @@ final class Migration {
     }
 
     /**
-     * What each member owns: its assignment, and the partitions that it says it owns if no other member has them. The
-     * latter matter in a cooperative rebalance, where a partition is between two owners and the former one may not have
-     * revoked it yet.
+     * Returns the partitions of each member: its assignment, and the partitions that it says it owns if no other member
+     * has them. The latter matter in a cooperative rebalance, where a partition is between two owners and the former
+     * one may not have revoked it yet.
      */
     private TreeMap<String, Set<PartitionId>> holdings(Roster roster) {
         TreeMap<String, Set<PartitionId>> holdings = new TreeMap<>();
@@ -190,7 +194,7 @@ final class Migration {
 
     // Downgrade.
 
-    /** Whether the group becomes a classic one when these members leave. */
+    /** Returns true if the group becomes a classic one when these members leave. */
     boolean downgrades(ConsumerGroup group, Set<String> leaving) {
         return rules.migration().downgrades()
                 && group.allClassicWithout(leaving)

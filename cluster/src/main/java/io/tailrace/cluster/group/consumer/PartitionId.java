@@ -11,7 +11,7 @@ import org.apache.kafka.common.Uuid;
 /** A partition identified by topic id, so that the partitions of a recreated topic are different. */
 public record PartitionId(Uuid topicId, int partition) implements Comparable<PartitionId> {
 
-    /** Partition numbers by topic id, as Kafka's messages and records list them. */
+    /** Groups partition numbers by topic id, as Kafka's messages and records list them. */
     public static NavigableMap<Uuid, List<Integer>> byTopic(Collection<PartitionId> partitions) {
         NavigableMap<Uuid, List<Integer>> topics = new TreeMap<>();
         partitions.forEach(partition -> topics.computeIfAbsent(partition.topicId(), topic -> new ArrayList<>())

@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
  * owners. A member enters an epoch only after it has revoked the partitions that it loses in that epoch, so a commit in the current
  * epoch is always about partitions of its own.
  *
- * <p><b>A report of fewer partitions than assigned</b> is trusted only if the member has received the revocation, and reports all the rest. The Java consumer takes an assignment over in steps: it waits for the names of topics that it does not know, and for its
- * application. In that time it may report that it owns nothing, as an acknowledgement of the part that it could take over or because its last
- * heartbeat failed, and still take over the whole assignment a moment later, while the response that reassigns some of it is in flight. Kafka believes such
- * a report at once, and then two members read the same partitions for a while. A member that joins is believed: it has given up everything.
+ * <p><b>A report of fewer partitions than assigned</b> is trusted only if the member has received the revocation, and
+ * reports all the rest. The Java consumer takes an assignment over in steps: it waits for the names of topics that it
+ * does not know, and for its application. In that time it may report that it owns nothing, as an acknowledgement of the
+ * part that it could take over or because its last heartbeat failed, and still take over the whole assignment a moment
+ * later, while the response that reassigns some of it is in flight. Kafka believes such a report at once, and then two
+ * members read the same partitions for a while. A member that joins is believed: it has given up everything.
  */
 final class Reconciler {
 
@@ -59,7 +61,7 @@ final class Reconciler {
             return !joins || owns(any);
         }
 
-        /** Whether the member has revoked these, and owns the rest of its assignment. */
+        /** Returns true if the member has revoked these, and owns the rest of its assignment. */
         private boolean confirms(Set<PartitionId> revoking, Stream<PartitionId> kept) {
             return owned != null && !owns(revoking) && (joins || kept.allMatch(owned::contains));
         }

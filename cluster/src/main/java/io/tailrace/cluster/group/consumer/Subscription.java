@@ -43,7 +43,7 @@ public record Subscription(
         return instanceId != null;
     }
 
-    /** Whether the member speaks the classic protocol, and is served by JoinGroup, SyncGroup and Heartbeat. */
+    /** Returns true if the member speaks the classic protocol, and is served by JoinGroup, SyncGroup and Heartbeat. */
     public boolean usesClassic() {
         return classic != null;
     }
@@ -52,7 +52,7 @@ public record Subscription(
         return topicRegex != null && !topicRegex.isEmpty();
     }
 
-    /** This subscription with the fields that a heartbeat changes; the same object if it changes none. */
+    /** Returns this subscription with the fields that a heartbeat changes; the same object if it changes none. */
     Subscription updated(ConsumerGroupHeartbeatRequestData request, Client client) {
         Subscription next = new Subscription(
                 orElse(request.instanceId(), instanceId),
@@ -67,7 +67,10 @@ public record Subscription(
         return next.equals(this) ? this : next;
     }
 
-    /** This subscription with the fields of a JoinGroup. Classic clients match patterns themselves, and name topics. */
+    /**
+     * Returns this subscription with the fields of a JoinGroup. Classic clients match patterns themselves, and name
+     * topics.
+     */
     Subscription joined(JoinGroupRequestData join, Client client, EmbeddedProtocol.Subscribed reported) {
         return new Subscription(
                 join.groupInstanceId(),
@@ -81,7 +84,7 @@ public record Subscription(
                 new ClassicMetadata(join.sessionTimeoutMs(), ClassicProtocol.of(join)));
     }
 
-    /** Whether a heartbeat changes no field. Allocates nothing. */
+    /** Returns true if a heartbeat changes no field. Allocates nothing. */
     boolean isUnchangedBy(ConsumerGroupHeartbeatRequestData request, Client client) {
         return request.subscribedTopicNames() == null
                 && request.subscribedTopicRegex() == null

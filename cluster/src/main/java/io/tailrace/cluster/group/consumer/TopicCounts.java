@@ -57,12 +57,12 @@ public final class TopicCounts {
         return Collections.unmodifiableNavigableMap(counts);
     }
 
-    /** How many partitions a topic has; 0 if there is no such topic. */
+    /** Returns how many partitions a topic has; 0 if there is no such topic. */
     public int count(String name) {
         return image.get().topic(name).map(topic -> topic.partitions().size()).orElse(0);
     }
 
-    /** A number that changes when one of these topics is created, deleted, recreated or grows; 0 for none. */
+    /** Returns a number that changes when one of these topics is created, deleted, recreated or grows; 0 for none. */
     public long hash(NavigableSet<String> names) {
         long hash = 0;
         for (Map.Entry<Uuid, Integer> topic : counts(names).entrySet()) {
@@ -73,7 +73,7 @@ public final class TopicCounts {
         return hash;
     }
 
-    /** The finaliser of SplitMix64 (Steele, Lea, Flood 2014), started one step on so that 0 does not stay 0. */
+    /** Returns the finaliser of SplitMix64 (Steele, Lea, Flood 2014), started one step on so that 0 does not stay 0. */
     private static long mix(long value) {
         long z = value + 0x9E3779B97F4A7C15L;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
@@ -103,7 +103,9 @@ public final class TopicCounts {
         return partition -> partition.partition() < counts.getOrDefault(partition.topicId(), 0);
     }
 
-    /** The topics that a pattern matches in full. RE2 runs in time linear in the names, whatever the pattern. */
+    /**
+     * Returns the topics that a pattern matches in full. RE2 runs in time linear in the names, whatever the pattern.
+     */
     NavigableSet<String> matching(String regex, Predicate<String> visible) {
         Pattern pattern = Pattern.compile(regex);
         NavigableSet<String> names = new TreeSet<>();

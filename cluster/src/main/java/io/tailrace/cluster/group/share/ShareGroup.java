@@ -75,8 +75,8 @@ final class ShareGroup extends ModernGroup<ShareMember, NavigableSet<PartitionId
     }
 
     /**
-     * The epoch for initializing a partition's state. A later one is always greater, even within one second or after the group
-     * was deleted.
+     * Returns the epoch for initializing a partition's state. A later one is always greater, even within one second or
+     * after the group was deleted.
      */
     int nextStateEpoch(long nowMs) {
         stateEpoch = (int) Math.max(stateEpoch + 1, nowMs / 1_000 - STATE_EPOCH_ORIGIN_S);

@@ -49,12 +49,12 @@ record ShareMember(
                 assigned);
     }
 
-    /** The member with an assignment from the log. */
+    /** Returns the member with an assignment from the log. */
     ShareMember withAssignment(int nextEpoch, int former, NavigableSet<PartitionId> partitions) {
         return new ShareMember(memberId, rackId, clientId, clientHost, topicNames, nextEpoch, former, partitions);
     }
 
-    /** The member with a subscription from the log. */
+    /** Returns the member with a subscription from the log. */
     ShareMember subscribed(ShareMember stored) {
         return new ShareMember(
                 memberId,

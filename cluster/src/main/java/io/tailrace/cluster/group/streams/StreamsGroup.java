@@ -119,8 +119,8 @@ final class StreamsGroup extends ModernGroup<StreamsMember, NavigableMap<TaskId,
     }
 
     /**
-     * Whether a member could have a task in this role now: no other member runs it, and no other member of its process
-     * has it.
+     * Returns true if a member could have a task in this role now: no other member runs it, and no other member of its
+     * process has it.
      */
     boolean isFree(TaskId task, TaskRole role, StreamsMember member) {
         return holders(task).entrySet().stream().allMatch(holder -> {

@@ -153,8 +153,9 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
     }
 
     /**
-     * When the group may have its next target assignment: after the assignment interval, or after the initial delay if the group was empty
-     * since the last one. An assignment with a time in the future was made by a node whose clock is fast, and does not count.
+     * Returns when the group may have its next target assignment: after the assignment interval, or after the initial
+     * delay if the group was empty since the last one. An assignment with a time in the future was made by a node whose
+     * clock is fast, and does not count.
      */
     private long dueMs(StreamsGroup group, long nowMs) {
         long firstMs = group.soft().firstAssignmentMs();
@@ -168,7 +169,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         return group.epoch() > group.targetEpoch() && nowMs < dueMs(group, nowMs);
     }
 
-    /** Step 3: makes the target assignment of the current group epoch, if it is due; only what changed is written. */
+    /** Computes the target assignment of the current group epoch if it is due, and writes the changes (step 3). */
     void retarget(StreamsGroup group, TopicPlan plan, Turn<GroupAnswer, GroupFollowUp> turn) {
         if (!plan.isReady() || group.epoch() <= group.targetEpoch() || delaysAssignment(group, turn.nowMs())) {
             return;
@@ -198,7 +199,7 @@ record StreamsRebalance(StreamsRules rules, GroupTable groups, TopicCounts topic
         turn.followUp(new StreamsKind.Changed(group.groupId()));
     }
 
-    /** The members that have the group's topology. */
+    /** Returns the members that have the group's topology. */
     private static List<TaskAssignor.Candidate> candidates(StreamsGroup group) {
         int topologyEpoch = group.topology().orElse(NO_TOPOLOGY).epoch();
         return group.members().stream()

@@ -65,7 +65,7 @@ record TaskAssignment(
         revoking = Collections.unmodifiableNavigableMap(new TreeMap<>(revoking));
     }
 
-    /** The tasks that the member may have, with their roles. */
+    /** Returns the tasks that the member may have, with their roles. */
     NavigableMap<TaskId, TaskRole> roles() {
         NavigableMap<TaskId, TaskRole> roles = new TreeMap<>();
         assigned.forEach((task, grant) -> roles.put(task, grant.role()));

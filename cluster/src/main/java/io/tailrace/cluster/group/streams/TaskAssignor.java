@@ -119,7 +119,7 @@ final class TaskAssignor {
         }
     }
 
-    /** Members of processes that have the task's state on disk. */
+    /** Returns the members of the processes that have the task's state on disk. */
     private List<Candidate> keepersOf(TaskId task) {
         Set<String> processes = new HashSet<>();
         formerOwners.getOrDefault(task, List.of()).forEach(member -> processes.add(member.processId()));

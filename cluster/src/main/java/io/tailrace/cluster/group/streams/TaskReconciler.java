@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  *   some of it is still with others            -> UNRELEASED                      epoch of the target, gets what is free
  * </pre>
  *
- * <p>Two guarantees follow. A task has at most one member that runs it, and a process has a task at most once, as the state of a task is one
- * directory. A member enters an epoch only after it has revoked the tasks that it loses in that epoch.
+ * <p>Two guarantees follow. A task has at most one member that runs it, and a process has a task at most once, as the
+ * state of a task is one directory. A member enters an epoch only after it has revoked the tasks that it loses in that
+ * epoch.
  *
  * <p>A standby or warm-up task becomes active without a revocation. Until the task is free its copy stays with the member, so
  * that the state keeps up. A member that runs a task and shall keep a copy of it gives the task back first.
@@ -42,8 +43,8 @@ final class TaskReconciler {
     record Report(@Nullable Map<TaskId, TaskRole> owned, boolean joins) {
 
         /**
-         * Whether the member has revoked these tasks, and has the rest of its assignment. A member that does not report
-         * a task that it keeps has not taken it over yet, and may still take over more.
+         * Returns true if the member has revoked these tasks, and has the rest of its assignment. A member that does
+         * not report a task that it keeps has not taken it over yet, and may still take over more.
          */
         private boolean confirms(TaskAssignment now) {
             return joins
@@ -56,7 +57,7 @@ final class TaskReconciler {
 
     private TaskReconciler() {}
 
-    /** The next step; the same object if there is nothing to do yet. */
+    /** Returns the next step; the same object if there is nothing to do yet. */
     static TaskAssignment step(TaskAssignment now, Goal goal, Report report) {
         return switch (now.state()) {
             case STABLE -> now.memberEpoch() == goal.epoch() ? now : advance(now, goal, report);

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  *   changelog                           one for each task
  * </pre>
  *
- * <p>The numbers are those that Kafka Streams computes in the classic protocol, so that an application finds its topics again when it changes
- * its protocol.
+ * <p>The numbers are those that Kafka Streams computes in the classic protocol, so that an application finds its topics
+ * again when it changes its protocol.
  *
  * @param partitions of all internal topics, by name
  * @param tasks how many, by subtopology
@@ -124,16 +124,16 @@ record TopicPlan(
         }
 
         private Optional<Integer> countFromWriters(String topic) {
-            int most = 0;
+            int max = 0;
             for (Subtopology subtopology : subtopologies) {
                 if (subtopology.repartitionSinks().contains(topic)) {
                     if (!counts.keySet().containsAll(subtopology.sources())) {
                         return Optional.empty();
                     }
-                    most = Math.max(most, tasksOf(subtopology));
+                    max = Math.max(max, tasksOf(subtopology));
                 }
             }
-            return most == 0 ? Optional.empty() : Optional.of(most);
+            return max == 0 ? Optional.empty() : Optional.of(max);
         }
 
         private int tasksOf(Subtopology subtopology) {
@@ -172,13 +172,12 @@ record TopicPlan(
                         StreamsStatus.Code.INCORRECTLY_PARTITIONED_TOPICS,
                         "These topics are joined and must have equally many partitions: " + fixed + "."));
             }
-            int count =
-                    most(fixed.isEmpty() ? flexible.stream().map(counts::get).toList() : fixed.values());
+            int count = max(fixed.isEmpty() ? flexible.stream().map(counts::get).toList() : fixed.values());
             flexible.forEach(topic -> counts.put(topic, count));
             return Optional.empty();
         }
 
-        private static int most(Collection<Integer> numbers) {
+        private static int max(Collection<Integer> numbers) {
             return numbers.stream().mapToInt(number -> number).max().orElse(0);
         }
 

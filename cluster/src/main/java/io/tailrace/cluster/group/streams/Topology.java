@@ -47,7 +47,7 @@ public record Topology(int epoch, List<Subtopology> subtopologies) {
             copartitioned = List.copyOf(copartitioned);
         }
 
-        /** Every topic that a task reads a partition of. */
+        /** Returns all topics that the subtopology's tasks read. */
         public List<String> sources() {
             List<String> sources = new ArrayList<>(sourceTopics);
             repartitionSources.forEach(topic -> sources.add(topic.name()));
@@ -77,7 +77,7 @@ public record Topology(int epoch, List<Subtopology> subtopologies) {
         }
     }
 
-    /** All topics that the application reads, or writes for itself. */
+    /** Returns all topics that the application reads, or writes for itself. */
     public NavigableSet<String> topics() {
         NavigableSet<String> topics = new TreeSet<>();
         for (Subtopology subtopology : subtopologies) {
@@ -88,7 +88,7 @@ public record Topology(int epoch, List<Subtopology> subtopologies) {
         return topics;
     }
 
-    /** The task that reads this partition; empty if none does. */
+    /** Returns the task that reads this partition; empty if none does. */
     Optional<TaskId> reader(String topic, int partition) {
         return subtopologies.stream()
                 .filter(subtopology -> subtopology.sources().contains(topic))
