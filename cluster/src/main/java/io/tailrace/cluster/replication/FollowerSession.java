@@ -40,10 +40,6 @@ public final class FollowerSession<P> {
         news.add(position);
     }
 
-    public boolean hasNews() {
-        return !news.isEmpty();
-    }
-
     /** Removes and returns the positions that were added since the last call. */
     public List<P> takeNews() {
         List<P> taken = news;

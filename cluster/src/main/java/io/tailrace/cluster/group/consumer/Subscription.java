@@ -48,10 +48,6 @@ public record Subscription(
         return classic != null;
     }
 
-    boolean hasRegex() {
-        return topicRegex != null && !topicRegex.isEmpty();
-    }
-
     /** Returns this subscription with the fields that a heartbeat changes; the same object if it changes none. */
     Subscription updated(ConsumerGroupHeartbeatRequestData request, Client client) {
         Subscription next = new Subscription(
