@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-/** The source of an append's batches, which decides how much of them is checked. */
+/** The source of appended batches. It determines how they are validated. */
 public enum AppendOrigin {
-    /** A producer: everything is checked, offsets and leader epoch are assigned. */
+    /** A producer. Batches are fully validated, and get offsets and a leader epoch. */
     CLIENT,
     /**
-     * The gateway, for pages: as a producer, but one whose records may come again in other batches than before, and long after; see {@link
-     * io.tailrace.log.producer.ProducerStates}.
+     * The gateway, on behalf of browsers. Like a producer, but it may resend records much later and in different
+     * batches; see {@link io.tailrace.log.producer.ProducerStates}.
      */
     GATEWAY,
     /** A coordinator of this node, or a transaction marker: offsets are assigned, control batches are allowed. */
     COORDINATOR,
-    /** A leader's log, copied by a follower: offsets and epochs stand as they are, only integrity and order are checked. */
+    /** A follower that copies its leader's log. Offsets and epochs are kept; only integrity and order are checked. */
     REPLICATION;
 
-    /** Whether the source is a producer of some kind, so that its batches are fully checked. */
+    /** Returns true for producers and the gateway, whose batches are fully validated. */
     public boolean isProducer() {
         return this == CLIENT || this == GATEWAY;
     }

@@ -4,7 +4,7 @@ package io.tailrace.log;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What became of one {@link PartitionLog#append}. Nothing here is a promise of durability: see {@link ShardLog}. */
+/** The result of {@link PartitionLog#append}. No result implies durability; see {@link ShardLog}. */
 public sealed interface AppendResult {
 
     /**
@@ -13,15 +13,15 @@ public sealed interface AppendResult {
      * @param baseOffset offset of the first record
      * @param endOffset exclusive: one past the last record
      * @param logAppendTimeMs the broker's timestamp where {@code message.timestamp.type=LogAppendTime}, else -1
-     * @param logStartOffset of the log at that moment
+     * @param logStartOffset the log start offset at the time of the append
      */
     record Appended(long baseOffset, long endOffset, long logAppendTimeMs, long logStartOffset)
             implements AppendResult {}
 
     /**
-     * An idempotent producer sent these batches before; they are in the log already, at these offsets ({@code baseOffset} is -1 and {@code
-     * endOffset} that of a later batch if it is not remembered where). They count when {@link
-     * PartitionLog#durableEndOffset} has reached {@code endOffset}, as an append would.
+     * An idempotent producer resent batches that are already in the log at these offsets. If their position is no
+     * longer known, {@code baseOffset} is -1 and {@code endOffset} belongs to a later batch. Like an append, they may
+     * be acknowledged once {@link PartitionLog#durableEndOffset} reaches {@code endOffset}.
      */
     record Duplicate(long baseOffset, long endOffset, long logAppendTimeMs, long logStartOffset)
             implements AppendResult {}
@@ -29,9 +29,9 @@ public sealed interface AppendResult {
     /**
      * Nothing was appended.
      *
-     * @param error Kafka's code for the client
-     * @param message why, for people; may be empty
-     * @param recordErrors the batches at fault, where single ones are (KIP-467); often empty
+     * @param error the error code for the client
+     * @param message a description of the error; may be empty
+     * @param recordErrors the errors of individual records (KIP-467); often empty
      */
     record Rejected(Errors error, String message, List<RecordError> recordErrors) implements AppendResult {
         public Rejected {
@@ -43,6 +43,6 @@ public sealed interface AppendResult {
         }
     }
 
-    /** @param index of the record in the request, from 0 */
+    /** @param index the zero-based index of the record in the request */
     record RecordError(int index, String message) {}
 }

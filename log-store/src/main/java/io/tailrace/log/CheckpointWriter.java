@@ -18,13 +18,14 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Writes down, with tickets, what is known of a shard's partitions: now and then of all, and between that of those only that something is new about
- * ({@link CheckpointTiers}). So the first write to a new log costs the same however many others there are.
+ * Adds a shard's checkpoints to sync tickets. A full checkpoint is written periodically. In between, incremental ones
+ * cover only changed partitions ({@link CheckpointTiers}), so creating a log does not get slower as the number of logs
+ * grows.
  */
 final class CheckpointWriter {
 
     private final ShardState state;
-    private final List<LogDirectory> homes;
+    private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs;
     private final CheckpointTiers tiers = new CheckpointTiers();
     private final List<PartitionLog> notedBefore = new ArrayList<>(0);
@@ -35,37 +36,39 @@ final class CheckpointWriter {
 
     private final Map<TopicPartition, Long> startsInTicket = new HashMap<>(0);
 
-    /** Whether a checkpoint of all partitions is on disk, or in the ticket, that small ones can add to. */
-    private boolean hasWhole;
+    /**
+     * True if a full checkpoint is on disk or in the current ticket. Incremental checkpoints need one as their base.
+     */
+    private boolean hasFullCheckpoint;
 
-    /** Whether more of some log is synced than the checkpoints say. */
+    /** True if some log is synced beyond its checkpointed recovery point. */
     private boolean isOutdated = true;
 
-    /** @param logs those of the shard, as they come and go */
-    CheckpointWriter(ShardState state, List<LogDirectory> homes, Map<TopicPartition, PartitionLog> logs) {
+    /** @param logs a live view of the shard's logs */
+    CheckpointWriter(ShardState state, List<LogDirectory> logDirs, Map<TopicPartition, PartitionLog> logs) {
         this.state = state;
-        this.homes = homes;
+        this.logDirs = logDirs;
         this.logs = logs;
     }
 
-    /** A checkpoint on disk may still speak of a log of that name, which is gone. */
+    /** Records the deletion of a log, which a checkpoint on disk may still list. */
     void deleted(TopicPartition partition) {
         deleted.add(partition);
         deletedInTicket.remove(partition);
         state.requestCheckpoint(partition);
     }
 
-    /** Whether a checkpoint on disk may speak of a deleted log of that name. */
-    boolean maySpeakOfDeleted(TopicPartition partition) {
+    /** Returns true if a checkpoint on disk may still list a deleted log of this partition. */
+    boolean mayListDeleted(TopicPartition partition) {
         return deleted.contains(partition);
     }
 
-    /** More of some log is synced. */
+    /** Records that a log was synced beyond its checkpointed recovery point. */
     void outdated() {
         isOutdated = true;
     }
 
-    /** Has the next ticket write down how far all logs are synced, unless that is known. */
+    /** Requests a full checkpoint with the next ticket if any recovery point has advanced. */
     void requestIfOutdated() {
         if (isOutdated) {
             state.requestCheckpoint();
@@ -77,42 +80,58 @@ final class CheckpointWriter {
     }
 
     void addTo(SyncTicket ticket) {
-        Optional<CheckpointTiers.Part> part =
-                state.isCheckpointDue() || !hasWhole ? Optional.empty() : tiers.add(state.changed(), logs.size());
+        Optional<CheckpointTiers.Part> part = state.isCheckpointDue() || !hasFullCheckpoint
+                ? Optional.empty()
+                : tiers.add(state.changed(), logs.size());
         boolean onlyIfRoom = !state.isCheckpointNeeded();
         state.checkpointTaken();
         deletedInTicket.addAll(deleted);
         startsInTicket.putAll(state.movedStarts());
         if (part.isEmpty()) {
             tiers.clear();
-            hasWhole = true;
+            hasFullCheckpoint = true;
             isOutdated = false;
         }
-        for (LogDirectory home : homes) {
-            if (home.fault() == null) {
+        for (LogDirectory logDir : logDirs) {
+            if (logDir.fault() == null) {
                 if (part.isPresent()) {
-                    Path file = file(home, part.get().tier());
+                    Path file = file(logDir, part.get().tier());
                     ticket.write(
-                            home, file, changes(home, part.get().partitions()).encode(), List.of(), onlyIfRoom);
+                            logDir,
+                            file,
+                            changes(logDir, part.get().partitions()).encode(),
+                            List.of(),
+                            onlyIfRoom);
                 } else {
-                    ticket.write(home, file(home), whole(home).encode(), smallFiles(home), onlyIfRoom);
+                    ticket.write(
+                            logDir,
+                            file(logDir),
+                            fullCheckpoint(logDir).encode(),
+                            incrementalFiles(logDir),
+                            onlyIfRoom);
                 }
             }
         }
     }
 
-    private ShardCheckpoint whole(LogDirectory home) {
+    private ShardCheckpoint fullCheckpoint(LogDirectory logDir) {
         return checkpoint(
-                logs.values().stream().filter(log -> log.home().equals(home)).toList(), List.of());
+                logs.values().stream()
+                        .filter(log -> log.logDir().equals(logDir))
+                        .toList(),
+                List.of());
     }
 
-    /** Says of each partition what there is of it in that directory: maybe nothing any more. */
-    private ShardCheckpoint changes(LogDirectory home, Collection<TopicPartition> partitions) {
+    /**
+     * Returns an incremental checkpoint of these partitions. Partitions that are not in this directory are marked as
+     * gone.
+     */
+    private ShardCheckpoint changes(LogDirectory logDir, Collection<TopicPartition> partitions) {
         List<PartitionLog> here = new ArrayList<>();
         List<TopicPartition> gone = new ArrayList<>(0);
         for (TopicPartition partition : partitions) {
             PartitionLog log = logs.get(partition);
-            if (log != null && log.home().equals(home)) {
+            if (log != null && log.logDir().equals(logDir)) {
                 here.add(log);
             } else {
                 gone.add(partition);
@@ -135,7 +154,7 @@ final class CheckpointWriter {
         return new ShardCheckpoint(state.nextCheckpointSequence(), entries);
     }
 
-    /** The ticket is on disk, with or without a checkpoint. */
+    /** Called after a ticket was synced, whether or not it held a checkpoint. */
     void synced() {
         notedBefore.forEach(log -> log.tickets().forgetCut());
         notedBefore.clear();
@@ -145,9 +164,12 @@ final class CheckpointWriter {
         startsInTicket.clear();
     }
 
-    /** The checkpoint in the ticket may not be on disk; what was there is, and is true. The next one is of all partitions, and made when it is due. */
+    /**
+     * Called when the ticket's checkpoint may not have been written. The previous one is still valid. The next
+     * checkpoint is a full one, written at its regular time.
+     */
     void failed() {
-        hasWhole = false;
+        hasFullCheckpoint = false;
         isOutdated = true;
         notedBefore.forEach(log -> log.state().syncs().truncationNoted());
         notedBefore.clear();
@@ -156,28 +178,30 @@ final class CheckpointWriter {
         startsInTicket.clear();
     }
 
-    /** Blocks until all that there is to know of the directory's logs is on disk, in one file that a marker vouches for. */
-    void writeClean(LogDirectory home) {
+    /**
+     * Writes a full checkpoint of the directory and the clean-shutdown marker for it. Blocks until both are durable.
+     */
+    void writeClean(LogDirectory logDir) {
         Disk disk = state.bench().disk();
-        byte[] content = whole(home).encode();
-        DurableFile.write(disk, file(home), content);
-        smallFiles(home).forEach(disk::delete);
+        byte[] content = fullCheckpoint(logDir).encode();
+        DurableFile.write(disk, file(logDir), content);
+        incrementalFiles(logDir).forEach(disk::delete);
         Path marker =
-                home.path().resolve(ShardCheckpoint.cleanFile(state.config().shard()));
+                logDir.path().resolve(ShardCheckpoint.cleanFile(state.config().shard()));
         DurableFile.write(disk, marker, ShardCheckpoint.marker(content));
     }
 
-    private Path file(LogDirectory home) {
-        return home.path().resolve(ShardCheckpoint.file(state.config().shard()));
+    private Path file(LogDirectory logDir) {
+        return logDir.path().resolve(ShardCheckpoint.file(state.config().shard()));
     }
 
-    private Path file(LogDirectory home, int tier) {
-        return home.path().resolve(ShardCheckpoint.file(state.config().shard(), tier));
+    private Path file(LogDirectory logDir, int tier) {
+        return logDir.path().resolve(ShardCheckpoint.file(state.config().shard(), tier));
     }
 
-    private List<Path> smallFiles(LogDirectory home) {
-        return IntStream.rangeClosed(1, CheckpointTiers.MOST)
-                .mapToObj(tier -> file(home, tier))
+    private List<Path> incrementalFiles(LogDirectory logDir) {
+        return IntStream.rangeClosed(1, CheckpointTiers.MAX_TIERS)
+                .mapToObj(tier -> file(logDir, tier))
                 .toList();
     }
 }

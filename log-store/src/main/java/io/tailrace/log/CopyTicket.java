@@ -13,12 +13,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A piece of a log that moves to another log directory. The shard hands it to a thread that may wait for disks, which calls {@link #copy}, and
- * gets it back by {@link LogMoves#copied}, whatever came of it.
+ * One chunk of a log that is moving to another log directory. The shard passes it to a thread that may block, which
+ * calls {@link #copy}. The ticket returns through {@link LogMoves#copied}, even after a failure.
  */
 public final class CopyTicket {
 
-    /** To the end of the file, wherever that is. */
+    /** An end position that means the end of the file. */
     static final long WHOLE = Long.MAX_VALUE;
 
     private static final int BUFFER_BYTES = 1 << 18;
@@ -30,28 +30,28 @@ public final class CopyTicket {
     private final Path source;
     private final Path target;
     private final List<Part> parts;
-    private final long reach;
-    // Written by the copying thread, read by the shard's thread once it has the ticket back. The hand-over orders the
-    // two.
+    private final long copiedEndOffset;
+    // Written by the copying thread, and read by the shard thread after the ticket returns. The handoff establishes
+    // happens-before.
     private long bytes;
-    private @Nullable StorageException fault = new StorageException(Kind.IO, "the copy was not finished");
+    private @Nullable StorageException fault = new StorageException(Kind.IO, "the copy did not finish");
     private boolean isTargetAtFault;
 
-    /** @param reach the end (exclusive) of the offsets that the copy has when this is done */
-    CopyTicket(Disk disk, Path source, Path target, List<Part> parts, long reach) {
+    /** @param copiedEndOffset the exclusive end offset of the copy after this ticket */
+    CopyTicket(Disk disk, Path source, Path target, List<Part> parts, long copiedEndOffset) {
         this.disk = disk;
         this.source = source;
         this.target = target;
         this.parts = List.copyOf(parts);
-        this.reach = reach;
+        this.copiedEndOffset = copiedEndOffset;
     }
 
-    /** Nothing to copy now. */
+    /** Returns true if there is nothing to copy. */
     public boolean isEmpty() {
         return parts.isEmpty();
     }
 
-    /** How much was copied. */
+    /** Returns the number of bytes copied. */
     public long bytes() {
         return bytes;
     }
@@ -60,22 +60,22 @@ public final class CopyTicket {
         return parts;
     }
 
-    long reach() {
-        return reach;
+    long copiedEndOffset() {
+        return copiedEndOffset;
     }
 
-    /** Why it was not all copied, or null. */
+    /** Returns the failure, or null if the copy succeeded. */
     @Nullable
     StorageException fault() {
         return fault;
     }
 
-    /** Whether the fault is one of the directory that is copied to. */
+    /** Returns true if the failure occurred in the target directory. */
     boolean isTargetAtFault() {
         return isTargetAtFault;
     }
 
-    /** Blocks until all of it is on disk, or something fails. Any thread, once. */
+    /** Copies and syncs the chunk, blocking until it succeeds or fails. Call it once, from any thread. */
     public void copy() {
         ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
         try {
@@ -94,7 +94,7 @@ public final class CopyTicket {
             from = disk.open(source.resolve(part.name()), OpenMode.READ);
         } catch (StorageException e) {
             if (e.kind() == Kind.NOT_FOUND) {
-                disk.delete(target.resolve(part.name())); // retention has taken the segment, or it has no such index
+                disk.delete(target.resolve(part.name())); // retention deleted the segment, or it has no such index
                 return;
             }
             throw e;

@@ -8,27 +8,27 @@ import io.tailrace.log.segment.Segments;
 import java.util.List;
 
 /**
- * Recovers one log after a crash. It runs when the log is first used or {@link ShardLog#recoverNext} reaches it, so a node with
- * ten thousand partitions serves before it has recovered any.
+ * Recovers one log after a crash. It runs when the log is first used or {@link ShardLog#recoverNext} reaches it, so a
+ * node with ten thousand partitions serves before it has recovered any.
  *
- * <p>Loading the log has already checked the batches above the recovery point and removed a torn end. This class appends the
- * journal entries that the segments lack, and sets the durable end. That end must not be lower than before the crash, so data
- * that is only in the segments is synced at once; usually there is none. A log without entries that ends at its checkpoint is
- * synced too: a truncation may not be on disk, and its batches could reappear among new ones. Data that is also in the journal is
- * still durable, as is any truncation before it. A background sync covers those segments later, and then the log no longer needs
- * the old journal.
+ * <p>Loading the log has already checked the batches above the recovery point and removed a torn end. This class
+ * appends the journal entries that the segments lack, and sets the durable end. That end must not be lower than before
+ * the crash, so data that is only in the segments is synced at once; usually there is none. A log without entries that
+ * ends at its checkpoint is synced too: a truncation may not be on disk, and its batches could reappear among new ones.
+ * Data that is also in the journal is still durable, as is any truncation before it. A background sync covers those
+ * segments later, and then the log no longer needs the old journal.
  *
- * @param entries of this log, in their order
+ * @param entries the journal entries of this log, in order
  */
 record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries) {
 
-    /** @param loaded the log, just loaded */
+    /** @param loaded the log, which was just loaded */
     void run(LoadedLog loaded) {
         long journaledEnd = replay(loaded);
         SyncState syncs = state.syncs();
         if (journaledEnd > 0) {
             syncs.journaledTo(
-                    Math.min(journaledEnd, state.logEndOffset())); // a cut has to say that these entries are past
+                    Math.min(journaledEnd, state.logEndOffset())); // a later truncation must invalidate these entries
             syncs.journalSyncedTo(Math.min(journaledEnd, state.logEndOffset()));
         }
         boolean isDurable = journaledEnd > 0 && syncs.durableEndOffset() >= state.logEndOffset();
@@ -38,7 +38,7 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
         segments.unsynced().directory();
         if (isDurable) {
             if (loaded.wasCut()) {
-                syncs.filesChanged(); // what is appended next is synced together with the cut
+                syncs.filesChanged(); // the next append syncs the truncation too
             }
         } else if (state.config().flush().syncsEveryBatch()) {
             sync(loaded);
@@ -47,12 +47,15 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
             state.shard().unsynced().add(state.log());
         }
         if (!entries.isEmpty()) {
-            state.home().journal().recovered(state.log(), state.logEndOffset());
-            state.home().journal().synced(state.log(), syncs.syncedEndOffset());
+            state.logDir().journal().recovered(state.log(), state.logEndOffset());
+            state.logDir().journal().synced(state.log(), syncs.syncedEndOffset());
         }
     }
 
-    /** Appends what the segments lack; returns where what the journal has of the log ends, 0 if it has nothing. */
+    /**
+     * Appends the entries that the segments lack. Returns the end offset of the log's journal entries, or 0 if it has
+     * none.
+     */
     private long replay(LoadedLog loaded) {
         long journaledEnd = 0;
         for (JournalEntry entry : entries) {
@@ -76,7 +79,7 @@ record CrashRecovery(LogState state, Staging staging, List<JournalEntry> entries
 
     private void stage(LoadedLog loaded, JournalEntry entry) {
         if (state.nextOffset() > entry.startOffset() && loaded.segments().sizeBytes() == 0 && staging.isEmpty()) {
-            // The log starts inside a batch that its segments have lost: begin where the batch does.
+            // The log starts inside a batch that the segments lost, so restart them at the batch's base offset.
             loaded.segments().restartAt(entry.startOffset());
             state.endAt(entry.startOffset());
         }

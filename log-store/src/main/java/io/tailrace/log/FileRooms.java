@@ -10,24 +10,24 @@ import java.util.Map;
  */
 final class FileRooms {
 
-    private static final long NOT_LOOKED_AT = -1;
+    private static final long NOT_CHECKED = -1;
 
-    /** Where each log ended when it was last looked at. */
+    /** The end offset of each log at the last check. */
     private final Map<PartitionLog, Long> ends = new HashMap<>();
 
     void made(PartitionLog log) {
-        ends.putIfAbsent(log, NOT_LOOKED_AT);
+        ends.putIfAbsent(log, NOT_CHECKED);
     }
 
-    /** Has the logs give back their room that were not written to since the last look. */
-    void look() {
+    /** Releases the preallocated space of logs that were not written since the last call. */
+    void sweep() {
         ends.entrySet().removeIf(entry -> {
             PartitionLog log = entry.getKey();
             if (entry.getValue() != log.logEndOffset()) {
                 entry.setValue(log.logEndOffset());
                 return false;
             }
-            log.state().giveRoomBack();
+            log.state().releasePreallocation();
             return true;
         });
     }

@@ -15,29 +15,29 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The names of logs on their way to another log directory, and what a start makes of them.
+ * Names the copies of logs that are moving to another log directory, and resolves them at startup.
  *
- * <p>The copy has such a name until the log itself has lost its own; only a complete copy has a topic id. So after a crash a log is in one place: where
- * it has its own name, or, if it has that nowhere, where the complete copy is.
+ * <p>A copy keeps its future name until the original has been renamed, and only a complete copy has a topic id. So
+ * after a crash the log is the directory with the partition's name or, if there is none, the complete copy.
  */
 final class FutureLogs {
 
-    /** Kafka's word. */
+    /** The same suffix as in Kafka. */
     private static final String SUFFIX = "-future";
 
     private static final Pattern NAME = Pattern.compile("(.+)-(\\d{1,9})\\.[0-9a-fx]+" + SUFFIX);
 
-    /** @param log the name that it is to have */
-    private record Copy(Path home, String name, String log) {}
+    /** @param log the directory name that the copy gets after the move */
+    private record Copy(Path logDir, String name, String log) {}
 
     private FutureLogs() {}
 
-    /** @param unique a name that no directory had before */
+    /** @param unique a token that no earlier directory name contained */
     static String name(TopicPartition partition, String unique) {
         return partition + "." + unique + SUFFIX;
     }
 
-    /** The partition for the name of a copy; empty if it is no such name. */
+    /** Returns the partition of a copy's directory name, or empty for any other name. */
     static Optional<TopicPartition> partition(String name) {
         Matcher matcher = NAME.matcher(name);
         return matcher.matches()
@@ -46,8 +46,8 @@ final class FutureLogs {
     }
 
     /**
-     * Gives complete copies the names of their logs where these are gone, and makes all others incomplete. While a directory cannot be read nothing is
-     * changed: the log may be there.
+     * Promotes each complete copy whose original is gone, and marks the other copies as incomplete. Does nothing if a
+     * directory is unreadable, because the original may be there.
      */
     static void settle(Disk disk, List<Path> directories) {
         Set<String> logs = new HashSet<>();
@@ -67,10 +67,10 @@ final class FutureLogs {
             return; // the next use of that directory reports it
         }
         for (Copy copy : complete) {
-            Path path = copy.home().resolve(copy.name());
+            Path path = copy.logDir().resolve(copy.name());
             if (logs.add(copy.log())) {
-                disk.rename(path, copy.home().resolve(copy.log()));
-                disk.syncDirectory(copy.home());
+                disk.rename(path, copy.logDir().resolve(copy.log()));
+                disk.syncDirectory(copy.logDir());
             } else {
                 disk.delete(path.resolve(PartitionMetadata.FILE));
                 disk.syncDirectory(path);

@@ -20,12 +20,12 @@ final class IdleRetention {
 
     private IdleRetention() {}
 
-    /** For the timestamp of a log that was never loaded. */
+    /** The timestamp of a log that was never loaded. */
     static final long UNKNOWN = Long.MIN_VALUE;
 
     private static final int TIME_INDEX_ENTRY_BYTES = 12;
 
-    /** Retention has nothing to do unless the log is used. */
+    /** The due time of a log in which nothing can expire until it is used again. */
     static final long NEVER = Long.MAX_VALUE;
 
     /**
@@ -36,7 +36,7 @@ final class IdleRetention {
     static long dueMs(Disk disk, Path directory, RetentionConfig config, long logStartOffset, long firstSegmentMs) {
         SegmentListing listing = new SegmentListing(disk, directory);
         if (listing.names().stream().anyMatch(name -> name.endsWith(SegmentFiles.DELETED))) {
-            return 0; // the last process ended before it removed them; loading the log does
+            return 0; // the previous process left deleted files; loading the log removes them
         }
         long[] bases = listing.offsets(SegmentFiles.LOG);
         if (bases.length == 0) {
@@ -63,7 +63,10 @@ final class IdleRetention {
         return config.retentionMs() < NEVER - newestMs ? newestMs + config.retentionMs() + 1 : NEVER;
     }
 
-    /** Records without timestamps are as old as their file. Its time also limits what a damaged index can claim. */
+    /**
+     * Estimates a segment's newest timestamp. The file's modification time replaces missing timestamps, and caps the
+     * value of a corrupt index.
+     */
     private static long lowerBoundMs(Disk disk, SegmentListing listing, long base, boolean mayHaveTimestamps) {
         Path segment = listing.directory().resolve(SegmentFiles.name(base, SegmentFiles.LOG));
         long timestampMs = -1;

@@ -28,18 +28,18 @@ import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One log's side of compaction: it gives out pictures of itself, takes in what a pass has made, and remembers how far it is clean.
- * The work in between is done elsewhere, by a {@link io.tailrace.log.compaction.CompactionTask}.
+ * The compaction state of one log. It creates snapshots for the cleaner, swaps in cleaned segments, and tracks the
+ * cleaned offset. A {@link io.tailrace.log.compaction.CompactionTask} does the work on another thread.
  */
 final class LogCleaning {
 
     /** An idle log is checked this often, because time alone can make a pass due. */
-    private static final long IDLE_LOOK_MS = 3_600_000;
+    private static final long IDLE_CHECK_INTERVAL_MS = 3_600_000;
 
     private static final long NEVER = -1;
 
     private final LogState state;
-    private long lookedAtMs = NEVER;
+    private long checkedAtMs = NEVER;
     private long cleanedEndOffset;
     private @Nullable CleaningClaim claim;
     private boolean isPaused;
@@ -49,7 +49,7 @@ final class LogCleaning {
         this.cleanedEndOffset = cleanedEndOffset;
     }
 
-    /** The end (exclusive) of what compaction has done with. */
+    /** Returns the exclusive end offset of the compacted part. */
     long cleanedEndOffset() {
         return cleanedEndOffset;
     }
@@ -60,11 +60,11 @@ final class LogCleaning {
             return OptionalDouble.empty();
         }
         LoadedLog loaded = state.loaded();
-        lookedAtMs = nowMs;
+        checkedAtMs = nowMs;
         if (loaded.segments().all().size() == 1) {
             return OptionalDouble.empty();
         }
-        CompactionPlan plan = CompactionPolicy.plan(picture(loaded, highWatermark, List.of(), Map.of()), nowMs);
+        CompactionPlan plan = CompactionPolicy.plan(snapshot(loaded, highWatermark, List.of(), Map.of()), nowMs);
         return plan.isDue() ? OptionalDouble.of(plan.dirtyRatio()) : OptionalDouble.empty();
     }
 
@@ -76,7 +76,8 @@ final class LogCleaning {
         if (state.inMemory() != null) {
             return true;
         }
-        boolean isKnown = lookedAtMs != NEVER && state.usedAtMs() < lookedAtMs && nowMs - lookedAtMs < IDLE_LOOK_MS;
+        boolean isKnown =
+                checkedAtMs != NEVER && state.usedAtMs() < checkedAtMs && nowMs - checkedAtMs < IDLE_CHECK_INTERVAL_MS;
         if (isKnown) {
             return false;
         }
@@ -84,7 +85,7 @@ final class LogCleaning {
                 new SegmentListing(state.shard().bench().disk(), state.files().directory());
         boolean hasSealed = listing.offsets(SegmentFiles.LOG).length > 1;
         if (!hasSealed) {
-            lookedAtMs = nowMs;
+            checkedAtMs = nowMs;
         }
         return hasSealed;
     }
@@ -102,14 +103,14 @@ final class LogCleaning {
         }
         List<AbortedTransaction> aborted = segments.aborted(
                 segments.first().baseOffset(), segments.active().baseOffset());
-        voidClaim();
+        revokeClaim();
         CleaningClaim given = new CleaningClaim();
         claim = given;
         return Optional.of(new ClaimedPlan(
-                CompactionPolicy.plan(picture(loaded, highWatermark, aborted, lastBatches), nowMs), given));
+                CompactionPolicy.plan(snapshot(loaded, highWatermark, aborted, lastBatches), nowMs), given));
     }
 
-    private CleanableLog picture(
+    private CleanableLog snapshot(
             LoadedLog loaded, long highWatermark, List<AbortedTransaction> aborted, Map<Long, LastBatch> lastBatches) {
         Segments segments = loaded.segments();
         List<SealedSegment> sealed = new ArrayList<>();
@@ -142,10 +143,10 @@ final class LogCleaning {
      * <p>Blocks for a few renames and directory syncs. If one of them fails, only the next start can find out which segments
      * exist, so the log goes offline.
      */
-    boolean takeIn(CleaningClaim shown, Replacement replacement) {
+    boolean takeIn(CleaningClaim presented, Replacement replacement) {
         Disk disk = state.shard().bench().disk();
         Path directory = state.files().directory();
-        if (!isHeld(shown)) {
+        if (!isHeld(presented)) {
             return false;
         }
         Segments segments = state.loaded().segments();
@@ -156,7 +157,7 @@ final class LogCleaning {
                 .map(Segment::baseOffset)
                 .toList();
         if (!replacement.fits(sealed) || !SegmentSwap.isReady(disk, directory, replacement)) {
-            voidClaim(); // what the pass found out about the rest depends on this one
+            revokeClaim(); // the remaining replacements depend on this one
             return false;
         }
         segments.replace(
@@ -172,8 +173,8 @@ final class LogCleaning {
     }
 
     /** See {@link PartitionLog#cleanedTo}. */
-    boolean cleanedTo(CleaningClaim shown, long endOffset) {
-        if (!isHeld(shown)) {
+    boolean cleanedTo(CleaningClaim presented, long endOffset) {
+        if (!isHeld(presented)) {
             return false;
         }
         cleanedEndOffset = endOffset;
@@ -181,18 +182,18 @@ final class LogCleaning {
         return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // a claim is itself
-    private boolean isHeld(CleaningClaim shown) {
-        return claim == shown && !shown.isVoid() && state.fault() == null;
+    @SuppressWarnings("ReferenceEquality") // claims are compared by identity
+    private boolean isHeld(CleaningClaim presented) {
+        return claim == presented && !presented.isVoid() && state.fault() == null;
     }
 
-    /** Whether a pass is running, or a move copies the segments. */
+    /** Returns true while a pass is running or a move is copying the segments. */
     boolean isBusy() {
         return isPaused || (claim != null && !claim.isVoid());
     }
 
-    /** No pass that is under way may change the log any more. */
-    void voidClaim() {
+    /** Revokes the current claim, so that a running pass can no longer change the log. */
+    void revokeClaim() {
         CleaningClaim given = claim;
         claim = null;
         if (given != null) {
@@ -202,7 +203,7 @@ final class LogCleaning {
 
     /** Keeps the segments unchanged until {@link #resume}, while they are copied. */
     void pause() {
-        voidClaim();
+        revokeClaim();
         isPaused = true;
     }
 
@@ -210,9 +211,12 @@ final class LogCleaning {
         isPaused = false;
     }
 
-    /** The log ends at {@code endOffset} now: what comes next is not clean, and a deletion in it has not been carried out below. */
+    /**
+     * Handles a truncation to {@code endOffset}. Records appended from there on are dirty, so that their tombstones are
+     * applied to older records.
+     */
     void cutTo(long endOffset) {
-        voidClaim();
+        revokeClaim();
         cleanedEndOffset = Math.min(cleanedEndOffset, endOffset);
     }
 }

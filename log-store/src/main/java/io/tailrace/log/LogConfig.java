@@ -10,12 +10,12 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
 
 /**
- * The settings of one topic, parsed, checked and grouped by the component that uses them. Names, meanings and defaults are
- * Kafka's, except that {@code flush.messages} is 1: a batch counts when it is on disk. {@link TopicSettings} has every name with
- * its default, range and description.
+ * The settings of one topic, parsed, checked and grouped by the component that uses them. Names, meanings and defaults
+ * are Kafka's, except that {@code flush.messages} is 1: a batch is acknowledged only when it is on disk.
+ * {@link TopicSettings} has every name with its default, range and description.
  *
- * <p>Immutable. A changed topic gets a new instance: {@code LogConfig.from(overrides)} with the broker's defaults already
- * merged into the map, or one of the {@code with…} methods.
+ * <p>Immutable. A changed topic gets a new instance: {@code LogConfig.from(overrides)} with the broker's defaults
+ * already merged into the map, or one of the {@code with…} methods.
  */
 public record LogConfig(
         SegmentConfig segments,
@@ -26,20 +26,21 @@ public record LogConfig(
         CompressionConfig compression,
         ReplicationConfig replication) {
 
-    /** The settings of a topic that sets nothing. */
+    /** The configuration of a topic without overrides. */
     public static final LogConfig DEFAULT = from(Map.of());
 
     /**
-     * When a segment is full, and its indexes.
+     * Segment and index settings.
      *
-     * @param segmentBytes roll before a segment grows beyond this
-     * @param segmentMs roll when the first record of the segment is older than this; where the topic is compacted, at most {@code
-     *     max.compaction.lag.ms}, as only what is sealed is compacted
-     * @param segmentJitterMs at most this much is taken off {@code segmentMs}, so that segments do not roll all at once
-     * @param indexBytes the greatest size of an index; roll when it is full
-     * @param indexIntervalBytes one index entry for about this many bytes of log
-     * @param fileDeleteDelayMs how long a deleted segment's files stay for readers that still hold them
-     * @param preallocated whether a new segment takes its full size on disk at once
+     * @param segmentBytes the maximum size of a segment
+     * @param segmentMs the age of its first record at which a segment rolls. For compacted topics it is at most
+     *     {@code max.compaction.lag.ms}, because only sealed segments are compacted
+     * @param segmentJitterMs the maximum jitter subtracted from {@code segmentMs}, so that segments do not all roll at
+     *     once
+     * @param indexBytes the maximum size of an index; a full index rolls the segment
+     * @param indexIntervalBytes the approximate number of log bytes between index entries
+     * @param fileDeleteDelayMs how long the files of a deleted segment are kept for active readers
+     * @param preallocated Kafka's {@code preallocate}, which has no effect
      */
     public record SegmentConfig(
             int segmentBytes,
@@ -51,45 +52,48 @@ public record LogConfig(
             boolean preallocated) {}
 
     /**
-     * When appended records are synced to disk.
+     * Controls when appended records are synced to disk.
      *
-     * @param messages sync after this many records; 1 syncs, by group commit, before a batch counts
-     * @param intervalMs sync after this long; {@link Long#MAX_VALUE} never
+     * @param messages the number of records between syncs; with 1, a group commit syncs each batch before it is
+     *     acknowledged
+     * @param intervalMs the maximum time between syncs; {@link Long#MAX_VALUE} disables it
      */
     public record FlushConfig(long messages, long intervalMs) {
 
-        /** Whether a batch counts towards acks and high watermark only when it is on disk. */
+        /** Returns true if acknowledgements and the high watermark wait for a batch to be synced. */
         public boolean syncsEveryBatch() {
             return messages == 1;
         }
     }
 
     /**
-     * When old segments go.
+     * Controls when old segments are deleted.
      *
-     * @param deletes whether {@code cleanup.policy} has {@code delete}
-     * @param retentionMs delete segments whose newest record is older; -1 never
-     * @param retentionBytes delete the oldest segments while the rest is at least this; negative never
+     * @param deletes whether {@code cleanup.policy} contains {@code delete}
+     * @param retentionMs segments whose newest record is older are deleted; -1 for no limit
+     * @param retentionBytes the oldest segments are deleted while the rest has at least this size; negative for no
+     *     limit
      */
     public record RetentionConfig(boolean deletes, long retentionMs, long retentionBytes) {}
 
     /**
-     * When and how the cleaner keeps only the newest record of each key.
+     * Compaction settings.
      *
-     * @param compacts whether {@code cleanup.policy} has {@code compact}
-     * @param deleteRetentionMs how long tombstones and transaction markers outlive the pass that could drop them
-     * @param minLagMs records younger than this stay as they are
-     * @param maxLagMs a log with an uncompacted record older than this is compacted however clean it is
-     * @param minDirtyRatio compact when this share of the log is not compacted yet
+     * @param compacts whether {@code cleanup.policy} contains {@code compact}
+     * @param deleteRetentionMs how long tombstones and transaction markers are kept after the first pass that could
+     *     drop them
+     * @param minLagMs younger records are not compacted
+     * @param maxLagMs an uncompacted record of this age triggers compaction, regardless of the dirty ratio
+     * @param minDirtyRatio the uncompacted fraction of the log that triggers compaction
      */
     public record CompactionConfig(
             boolean compacts, long deleteRetentionMs, long minLagMs, long maxLagMs, double minDirtyRatio) {}
 
     /**
-     * What may be appended.
+     * Limits on appended records.
      *
-     * @param maxBatchBytes {@code max.message.bytes}: the greatest batch, as compressed by its producer
-     * @param maxDecompressedRecordBytes {@code max.decompressed.message.bytes}: the greatest single record after
+     * @param maxBatchBytes {@code max.message.bytes}: the largest batch, as compressed by its producer
+     * @param maxDecompressedRecordBytes {@code max.decompressed.message.bytes}: the largest single record after
      *     decompression
      * @param timestampType whether the producer or the broker sets the timestamp
      * @param timestampBeforeMaxMs how far a producer's timestamp may lie in the past
@@ -112,26 +116,26 @@ public record LogConfig(
     }
 
     /**
-     * How batches are stored.
+     * The compression of stored batches.
      *
-     * @param type {@code producer} (as they came), {@code uncompressed}, or a codec's name
+     * @param type {@code producer} (unchanged), {@code uncompressed}, or a codec's name
      * @param gzipLevel 1 to 9, or -1 for the codec's default
      * @param lz4Level 1 to 17
      * @param zstdLevel -131072 to 22
      */
     public record CompressionConfig(String type, int gzipLevel, int lz4Level, int zstdLevel) {
 
-        /** Whether batches stay as their producer compressed them. */
+        /** Returns true if batches keep the producer's compression. */
         public boolean isProducer() {
             return type.equals("producer");
         }
     }
 
     /**
-     * What replication and elections ask of the topic.
+     * Replication and election settings.
      *
-     * @param minInSyncReplicas acks=all is refused with fewer
-     * @param uncleanElection whether a replica that may lack records can be made leader
+     * @param minInSyncReplicas produce requests with acks=all fail if fewer replicas are in sync
+     * @param uncleanElection whether a replica that may lack records can become leader
      */
     public record ReplicationConfig(int minInSyncReplicas, boolean uncleanElection) {}
 
@@ -146,10 +150,10 @@ public record LogConfig(
     }
 
     /**
-     * Parses topic settings; what is not named takes its default.
+     * Parses topic settings; missing settings get their defaults.
      *
-     * @throws ConfigException if a name is unknown or a value not allowed; the message has the name, the value and what is
-     *     allowed
+     * @throws ConfigException if a name is unknown or a value not allowed; the message has the name, the value and the
+     *     valid range
      */
     public static LogConfig from(Map<String, String> settings) {
         return parse(TopicSettings.checked(settings));

@@ -19,7 +19,8 @@ record LogCut(LogState state, Staging staging) {
         LoadedLog loaded = state.loaded();
         long end = loaded.segments().endIfTruncatedTo(offset);
         if (end < state.logStartOffset()) {
-            truncateFullyAndStartAt(state.logStartOffset()); // not even the batch with the log's start stays
+            truncateFullyAndStartAt(
+                    state.logStartOffset()); // even the batch that contains the log start offset is removed
             return state.logStartOffset();
         }
         state.tickets().beforeCut(loaded, end, state.logStartOffset());
@@ -37,7 +38,7 @@ record LogCut(LogState state, Staging staging) {
         state.startAt(offset);
         state.files().removeSnapshots(any -> true); // they describe a history that no longer applies
         cut(loaded, offset);
-        state.syncs().syncedTo(offset); // there is nothing below it that could be lost
+        state.syncs().syncedTo(offset); // no data below this offset can be lost
     }
 
     private void cut(LoadedLog loaded, long endOffset) {
@@ -50,7 +51,7 @@ record LogCut(LogState state, Staging staging) {
         loaded.segments().unsynced().directory();
         loaded.segments().flushIndexes();
         state.shard().unsynced().add(state.log());
-        state.reload(loaded.epochs()); // the producers are those of the batches that are left
+        state.reload(loaded.epochs()); // rebuilds the producer state from the remaining batches
     }
 
     /** See {@link PartitionLog#advanceLogStart}. */

@@ -23,19 +23,23 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log directories ({@code log.dirs}) of a node as they were found at its start: which partitions are in them, and what the
- * last process wrote down about them. Opened once per process, before its shards, which then take their partitions from it;
- * immutable after that, so shards may open from it in parallel. The number of shards may change from start to start.
+ * The log directories ({@code log.dirs}) as found at startup, with their partitions and checkpoints.
+ *
+ * <p>They are opened once per process, before the shards. The result is immutable, so shards may open their partitions
+ * in parallel. The number of shards may change between starts.
  */
 public final class LogDirectories {
 
-    /** What marks a partition's directory that only waits for its removal. */
+    /** The suffix of a partition directory that is scheduled for deletion. */
     static final String DELETE_SUFFIX = "-delete";
 
-    /** Checkpoints a shard may write between two starts before their sequences meet: one each second for 35,000 years. */
+    /** The number of checkpoint sequences reserved for each start: enough for one per second for 35,000 years. */
     private static final long SEQUENCES = 1L << 40;
 
-    /** What marks a partition's directory that no one claims; Kafka's word. It is never removed. */
+    /**
+     * The suffix of a partition directory that belongs to no known topic, as in Kafka. Such a directory is never
+     * deleted.
+     */
     static final String STRAY_SUFFIX = "-stray";
 
     private static final String SEQUENCE_FILE = "checkpoint-sequence";
@@ -43,17 +47,17 @@ public final class LogDirectories {
     private static final Pattern PARTITION = Pattern.compile("(.+)-(\\d{1,9})");
 
     /**
-     * @param entry what was written down; null if nothing was
-     * @param sequence of the checkpoint it was written in
+     * @param entry the partition's checkpoint entry, or null
+     * @param sequence the sequence of the checkpoint that holds the entry
      */
     record Found(TopicPartition partition, ShardCheckpoint.@Nullable Entry entry, long sequence, boolean isClean) {}
 
     /**
-     * One directory: its partitions, or why it cannot be used.
+     * The content of one log directory, or the failure that makes it unusable.
      *
-     * @param futures copies of logs that were on their way here
-     * @param missing names that checkpoints speak of, and that are not there
-     * @param isWhole whether checkpoints are there, and all of them can be read
+     * @param futures the copies of logs that were moving to this directory
+     * @param missing partitions that are listed in checkpoints but have no directory
+     * @param isWhole whether checkpoints exist and all of them are readable
      */
     record Listing(
             Path path,
@@ -80,10 +84,10 @@ public final class LogDirectories {
     }
 
     /**
-     * Reads the directories, creating those that are missing, and takes away the markers of a clean stop. A directory that
-     * fails is offline; its partitions are not known.
+     * Reads the directories, creates missing ones, and removes the clean-shutdown markers. A directory that fails is
+     * offline, and its partitions are unknown.
      *
-     * @throws StorageException if none is left
+     * @throws StorageException if all directories fail
      */
     public static LogDirectories open(Disk disk, List<Path> directories) {
         FutureLogs.settle(disk, directories);
@@ -106,7 +110,7 @@ public final class LogDirectories {
                 listings.set(i, begin(disk, listing, first));
             }
         }
-        requireOne(listings); // a full disk takes no sequence
+        requireOne(listings); // writing the sequence file fails on a full disk
         return new LogDirectories(disk, listings, first);
     }
 
@@ -127,7 +131,7 @@ public final class LogDirectories {
         return listings.stream().map(Listing::path).toList();
     }
 
-    /** The directories that cannot be used, and why. */
+    /** Returns the offline directories and their failures. */
     public Map<Path, StorageException> failures() {
         Map<Path, StorageException> failures = new LinkedHashMap<>();
         for (Listing listing : listings) {
@@ -143,12 +147,12 @@ public final class LogDirectories {
         return listings;
     }
 
-    /** Greater than the sequence of any checkpoint found, so that newer checkpoints sort last. */
+    /** Returns a sequence above that of every checkpoint found, so that newer checkpoints sort last. */
     long firstSequence() {
         return firstSequence;
     }
 
-    /** Writes down that the sequences from {@code first} on are taken, though no checkpoint of this start may ever be. */
+    /** Durably reserves the sequences from {@code first} on, because this process may never write a checkpoint. */
     private static Listing begin(Disk disk, Listing listing, long first) {
         try {
             DurableFile.write(
@@ -195,14 +199,14 @@ public final class LogDirectories {
                 null);
     }
 
-    /** What all shards of the last session, and of earlier ones with other shards, wrote down in one directory. */
+    /** The merged checkpoints of one directory, including those of earlier starts with a different number of shards. */
     private static final class Checkpoints {
 
         private static long number(byte[] content) {
             try {
                 return Long.parseLong(new String(content, StandardCharsets.US_ASCII).trim());
             } catch (NumberFormatException e) {
-                return 0; // the checkpoints' own sequences remain
+                return 0; // fall back to the sequences in the checkpoints
             }
         }
 
@@ -263,7 +267,10 @@ public final class LogDirectories {
             return all;
         }
 
-        /** Without the small ones that a younger one of their shard has taken the place of. */
+        /**
+         * Sorts the checkpoints by sequence, and drops incremental ones that are older than their shard's full
+         * checkpoint.
+         */
         private static List<ShardCheckpoint> inOrder(Map<String, ShardCheckpoint> found) {
             List<ShardCheckpoint> counting = new ArrayList<>();
             found.forEach((name, checkpoint) -> {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogDirectory {
 
-    /** How often the free space is asked for; a shard cannot fill the default floor of 64 MiB in less. */
+    /** The interval between free-space queries. A shard cannot fill the default reserve of 64 MiB in less time. */
     private static final long SPACE_CHECK_MS = 50;
 
     private final Disk disk;
@@ -23,7 +23,7 @@ final class LogDirectory {
     private final long minFreeBytes;
     private @Nullable StorageException fault;
     private long freeBytes = Long.MAX_VALUE;
-    private long askAgainMs = Long.MIN_VALUE;
+    private long nextSpaceCheckMs = Long.MIN_VALUE;
     private int partitions;
     private boolean syncsTogether;
     private boolean lastSyncedTogether;
@@ -38,20 +38,23 @@ final class LogDirectory {
         this.journal = new Journal<>(disk, path, config.shard(), firstSequence, config.journal());
     }
 
-    /** The one with the fewest partitions. */
-    static LogDirectory roomiest(Collection<LogDirectory> directories) {
+    /** Returns the online directory with the fewest partitions. */
+    static LogDirectory leastLoaded(Collection<LogDirectory> directories) {
         return directories.stream()
                 .filter(directory -> directory.fault == null)
                 .min(Comparator.comparingInt(LogDirectory::partitions))
                 .orElseThrow(() -> new StorageException(StorageException.Kind.IO, "no log directory is online"));
     }
 
-    /** Where small appends are made durable. */
+    /** Returns the journal, which makes small appends durable. */
     Journal<PartitionLog> journal() {
         return journal;
     }
 
-    /** Notes whether the last sync of several files took one call. A single exception is only a measurement, and changes nothing. */
+    /**
+     * Records whether the last sync of several files took one call. A single false is only a probe of the alternative,
+     * and changes nothing.
+     */
     void syncsTogether(boolean together) {
         syncsTogether = together || lastSyncedTogether;
         lastSyncedTogether = together;
@@ -62,7 +65,7 @@ final class LogDirectory {
         return journal.policy().takes(logBytes, turnBytes, logs, syncsTogether);
     }
 
-    /** Sets the journals of earlier starts aside once no partition needs them. */
+    /** Turns the journals of earlier starts into spares once no partition needs them. */
     void setAsideOldJournals() {
         attempt(oldJournals::setAside);
     }
@@ -71,13 +74,13 @@ final class LogDirectory {
         return path;
     }
 
-    /** Why the directory is offline; null while it is not. */
+    /** Returns the failure that took the directory offline, or null. */
     @Nullable
     StorageException fault() {
         return fault;
     }
 
-    /** Keeps the first fault. */
+    /** Takes the directory offline. Only the first failure is kept. */
     void fail(StorageException cause) {
         if (fault == null) {
             fault = offline(cause);
@@ -93,14 +96,14 @@ final class LogDirectory {
         }
     }
 
-    /** A full disk that ended in this is no full disk any more: nothing goes on when there is room again. */
+    /** Converts NO_SPACE to IO, because the directory stays offline even when space is freed. */
     static StorageException offline(StorageException cause) {
         return cause.kind() == StorageException.Kind.NO_SPACE
                 ? new StorageException(StorageException.Kind.IO, String.valueOf(cause.getMessage()), cause)
                 : cause;
     }
 
-    /** How many of the shard's partitions are here. */
+    /** Returns the number of the shard's partitions in this directory. */
     int partitions() {
         return partitions;
     }
@@ -110,13 +113,13 @@ final class LogDirectory {
     }
 
     /**
-     * Whether there is room for an append. Producers stop at the floor; what the cluster itself has to write, replicated
-     * batches and coordinators' state, may go on into it.
+     * Returns true if there is enough free space for an append. Producers stop at the configured minimum. Replication
+     * may use half of that reserve, and coordinators three quarters.
      */
     boolean hasRoom(AppendOrigin origin, long nowMs) {
-        if (nowMs >= askAgainMs || askAgainMs - nowMs > SPACE_CHECK_MS) {
+        if (nowMs >= nextSpaceCheckMs || nextSpaceCheckMs - nowMs > SPACE_CHECK_MS) {
             freeBytes = disk.usableBytes(path);
-            askAgainMs = nowMs + SPACE_CHECK_MS;
+            nextSpaceCheckMs = nowMs + SPACE_CHECK_MS;
         }
         long floor =
                 switch (origin) {

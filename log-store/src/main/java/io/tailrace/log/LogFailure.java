@@ -5,13 +5,14 @@ import io.tailrace.log.disk.StorageException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A log that could not write, sync or recover.
+ * A failure to write, sync or recover a log.
  *
- * @param cause {@link StorageException.Kind#NO_SPACE}: the log goes on, producers may retry; any other: the log is offline
+ * @param cause with {@link StorageException.Kind#NO_SPACE} the log stays online and producers may retry; otherwise the
+ *     log is offline
  */
 public record LogFailure(TopicPartition partition, StorageException cause) {
 
-    /** Whether the log takes appends again. */
+    /** Returns true if the log still accepts appends. */
     public boolean isRetriable() {
         return cause.kind() == StorageException.Kind.NO_SPACE;
     }

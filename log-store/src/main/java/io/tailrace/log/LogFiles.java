@@ -19,35 +19,37 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** The directory of one partition, and the files in it that are not its segments'. */
+/** Manages a partition's directory and its files other than segments. */
 final class LogFiles {
 
-    /** How many producer snapshots stay: the last, and one to fall back on, and one that a ticket may still be writing. */
+    /** The number of producer snapshots to keep: the latest, a fallback, and one that a ticket may still be writing. */
     private static final int SNAPSHOTS_KEPT = 3;
 
     private final Disk disk;
-    private final Path home;
+    private final Path logDir;
     private final TopicPartition partition;
 
-    /** Where the directory is now; null while it has the name of its partition. */
+    /** The directory's path after a rename, or null while it has its partition's name. */
     private @Nullable Path aside;
 
-    /** Offsets of the producer snapshots that may be there; null until the directory was looked at. */
+    /** The offsets of the producer snapshots that may exist, or null until the directory is listed. */
     private @Nullable TreeSet<Long> snapshots;
 
-    LogFiles(Disk disk, Path home, TopicPartition partition) {
+    LogFiles(Disk disk, Path logDir, TopicPartition partition) {
         this.disk = disk;
-        this.home = home;
+        this.logDir = logDir;
         this.partition = partition;
     }
 
-    /** Created when needed, because there may be tens of thousands of idle logs. */
+    /**
+     * Returns the partition's directory. The path is not cached, because there may be tens of thousands of idle logs.
+     */
     Path directory() {
         Path moved = aside;
-        return moved == null ? home.resolve(partition.toString()) : moved;
+        return moved == null ? logDir.resolve(partition.toString()) : moved;
     }
 
-    /** Forgets what can be computed again, because the log is idle. */
+    /** Drops cached state when the log becomes idle. */
     void rest() {
         snapshots = null;
     }
@@ -65,11 +67,12 @@ final class LogFiles {
     }
 
     /**
-     * As {@link #create}, but blocks until the directory is on disk with its topic id: for a name that a checkpoint may still
-     * give to a deleted log, whose promises a torn creation would have to answer for; so would a whole one, if it is of the same topic.
+     * Like {@link #create}, but blocks until the directory and its topic id are durable. Use it when a checkpoint may
+     * still list a deleted log of this name. After a crash, recovery would apply that entry to a half-created
+     * directory, or to a new log of the same topic.
      *
-     * @param note says that nothing of that log is here
-     * @param aside where to make it before it gets its name; a start removes it from there
+     * @param note invalidates the deleted log's checkpoint entry
+     * @param aside a temporary path for the directory, which is deleted at startup
      */
     void createDurably(Uuid topicId, TruncationNote note, Path aside) {
         disk.createDirectories(aside);
@@ -78,13 +81,16 @@ final class LogFiles {
         disk.rename(aside, directory());
     }
 
-    /** Makes the creation part of a ticket. The topic id is in the shard's checkpoint, too, so its file need not be synced. */
-    void addCreation(SyncTicket ticket, LogDirectory home) {
-        ticket.directory(home, directory());
-        ticket.directory(home, home.path());
+    /**
+     * Adds the new directory to a ticket. The topic id's file needs no sync, because the id is also in the shard's
+     * checkpoint.
+     */
+    void addCreation(SyncTicket ticket, LogDirectory logDir) {
+        ticket.directory(logDir, directory());
+        ticket.directory(logDir, logDir.path());
     }
 
-    /** Blocks until it is on disk that the log is about to be cut; see {@link TruncationNote}. */
+    /** Durably records that the log is about to be truncated; see {@link TruncationNote}. */
     void noteTruncation(TruncationNote note) {
         DurableFile.write(disk, file(TruncationNote.FILE), note.encode());
     }
@@ -93,13 +99,13 @@ final class LogFiles {
         disk.delete(file(TruncationNote.FILE));
     }
 
-    /** Where a producer snapshot is to be written. */
+    /** Registers a producer snapshot and returns the path to write it to. */
     Path snapshot(long offset) {
         snapshots().add(offset);
         return snapshotFile(offset);
     }
 
-    /** Looked for once: a log may have ten thousand segments, and writes a snapshot with each. */
+    /** Lists the snapshots only once, because a log may have ten thousand segments and writes a snapshot with each. */
     private TreeSet<Long> snapshots() {
         TreeSet<Long> known = snapshots;
         if (known == null) {
@@ -123,13 +129,13 @@ final class LogFiles {
         }
     }
 
-    /** Removes one that a ticket has written, maybe after it was removed here. */
+    /** Deletes a snapshot even if it is no longer registered, because a ticket may have written it late. */
     void removeSnapshot(long offset) {
         snapshots().remove(offset);
         disk.delete(snapshotFile(offset));
     }
 
-    /** Removes the producer snapshots whose offsets match; they are derived. */
+    /** Deletes the producer snapshots whose offsets match. They can be rebuilt from the log. */
     void removeSnapshots(LongPredicate which) {
         snapshots().removeIf(offset -> {
             boolean goes = which.test(offset);
@@ -142,12 +148,12 @@ final class LogFiles {
 
     /** Removes the files about producers and epochs. They can be rebuilt from the batches or the shard's checkpoint. */
     void removeDerived() {
-        snapshots = null; // a ticket of a log that was here before may have written one
+        snapshots = null; // list again: a ticket of a deleted log of this name may have written one
         removeSnapshots(any -> true);
         disk.delete(file(LogLoader.LEADER_EPOCHS));
     }
 
-    /** Leaves only the latest snapshots. */
+    /** Deletes all but the latest snapshots. */
     void removeOldSnapshots() {
         while (snapshots().size() > SNAPSHOTS_KEPT + 1) {
             disk.delete(snapshotFile(snapshots().removeFirst()));

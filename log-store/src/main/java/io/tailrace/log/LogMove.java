@@ -23,15 +23,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One log on its way to another log directory. Its files are copied while it is in use, piece by piece; what has come meanwhile is the next piece. When
- * little is left, the shard's thread copies that and goes on in the copy.
+ * The move of one log to another log directory. Its files are copied in chunks while it stays in use. When little is
+ * left, the shard thread copies the rest and switches to the copy.
  *
- * <p>Sealed segments do not change, as compaction waits for the end of the move. If the log is truncated, the copy starts over.
+ * <p>Sealed segments do not change, because compaction is paused. If the log is truncated, the copy starts over.
  */
 final class LogMove {
 
-    /** What the shard's thread may copy itself: a few milliseconds' worth. */
-    private static final long REST_BYTES = 1 << 20;
+    /** The most bytes that the shard thread copies itself, which takes a few milliseconds. */
+    private static final long MAX_FINAL_COPY_BYTES = 1 << 20;
 
     private static final List<String> INDEXES =
             List.of(SegmentFiles.OFFSET_INDEX, SegmentFiles.TIME_INDEX, SegmentFiles.TRANSACTION_INDEX);
@@ -41,13 +41,13 @@ final class LogMove {
     private final Path copy;
     private final Disk disk;
 
-    /** By the names of files, how much of them is copied. */
+    /** The number of bytes copied, by file name. */
     private final Map<String, Long> copied = new HashMap<>();
 
     private int truncations;
-    private long reach;
+    private long copiedEndOffset;
 
-    /** @param copy the directory of the copy; files in it are of an earlier attempt */
+    /** @param copy the directory of the copy, which may hold files of an earlier attempt */
     LogMove(PartitionLog log, LogDirectory target, Path copy) {
         this.log = log;
         this.target = target;
@@ -68,7 +68,7 @@ final class LogMove {
         return copy;
     }
 
-    /** Bytes of records that are copied. */
+    /** Returns the number of segment bytes copied. */
     long bytes() {
         return copied.entrySet().stream()
                 .filter(file -> file.getKey().endsWith(SegmentFiles.LOG))
@@ -76,32 +76,32 @@ final class LogMove {
                 .sum();
     }
 
-    /** How many offsets the copy lacks. */
+    /** Returns how many offsets the copy is behind the log. */
     long offsetLag() {
-        return Math.max(0, log.logEndOffset() - Math.max(reach, log.logStartOffset()));
+        return Math.max(0, log.logEndOffset() - Math.max(copiedEndOffset, log.logStartOffset()));
     }
 
-    /** Loads the log, and makes the copy's directory if it is gone. */
+    /** Loads the log, pauses compaction, and creates the copy's directory if it is missing. */
     void begin() {
         log.state().loaded();
         log.state().cleaning().pause();
         disk.createDirectories(copy);
     }
 
-    /** The next piece, of about so many bytes. */
+    /** Returns the next chunk, of about {@code maxBytes}. */
     CopyTicket next(long maxBytes) {
         return plan(maxBytes, false);
     }
 
-    /** A piece is copied. */
+    /** Records that a chunk was copied. */
     void took(CopyTicket ticket) {
         for (CopyTicket.Part part : ticket.parts()) {
             copied.put(part.name(), part.to());
         }
-        reach = ticket.reach();
+        copiedEndOffset = ticket.copiedEndOffset();
     }
 
-    /** Whether so little is left that the shard's thread can copy it. */
+    /** Returns true if the rest is small enough for the shard thread to copy. */
     boolean isAlmostThere() {
         if (truncations != log.state().syncs().truncations()) {
             return false;
@@ -110,13 +110,18 @@ final class LogMove {
         for (Segment segment : uncopied(log.state().loaded().segments())) {
             left += segment.sizeBytes() - copied.getOrDefault(name(segment, SegmentFiles.LOG), 0L);
         }
-        return left <= REST_BYTES;
+        return left <= MAX_FINAL_COPY_BYTES;
     }
 
-    /** From the last segment on that may not be copied as a whole: the one that was active, too, which has become longer or is sealed by now. */
+    /**
+     * Returns the segments that may not be fully copied. They include the previously active one, which may have grown
+     * or been sealed.
+     */
     private List<Segment> uncopied(Segments segments) {
         return segments.all()
-                .subList(Math.max(0, segments.floor(reach - 1)), segments.all().size());
+                .subList(
+                        Math.max(0, segments.floor(copiedEndOffset - 1)),
+                        segments.all().size());
     }
 
     private CopyTicket plan(long maxBytes, boolean isLast) {
@@ -127,7 +132,7 @@ final class LogMove {
         if (truncations != state.syncs().truncations()) {
             truncations = state.syncs().truncations();
             copied.clear();
-            reach = 0;
+            copiedEndOffset = 0;
         }
         Segments segments = state.loaded().segments();
         segments.flushIndexes();
@@ -167,16 +172,15 @@ final class LogMove {
         return SegmentFiles.name(segment.baseOffset(), suffix);
     }
 
-    /**
-     * The rest of what the log has, as a clean stop would leave it. Nothing may be staged.
-     *
-     * @return not copied yet
-     */
+    /** Returns a ticket for all remaining data, including the active segment's indexes. No batches may be staged. */
     CopyTicket rest() {
         return plan(Long.MAX_VALUE, true);
     }
 
-    /** Blocks until the copy is on disk and complete, which its topic id says. */
+    /**
+     * Writes the remaining metadata and blocks until the copy is durable. The topic id is written last, and marks the
+     * copy as complete.
+     */
     void complete() {
         LoadedLog loaded = log.state().loaded();
         Set<String> own = new HashSet<>();
@@ -193,7 +197,7 @@ final class LogMove {
         DurableFile.write(disk, copy.resolve(PartitionMetadata.FILE), PartitionMetadata.encode(log.topicId()));
     }
 
-    /** No checkpoint of the directory knows the log before the next one. */
+    /** Returns a note with the log's offsets, which the target directory lacks until its next checkpoint. */
     private TruncationNote note() {
         return new TruncationNote(
                 log.state().shard().checkpointSequence(),

@@ -29,31 +29,31 @@ import org.jspecify.annotations.Nullable;
  * shard.endTurn(now);                            // goes on in the copy, once little is left
  * }</pre>
  *
- * <p>From {@link #store} on, the target directory has a directory for the copy, which is empty while the move waits for its turn. The next start finds
- * these directories, and begins all unfinished moves again.
+ * <p>From {@link #store} on, the target directory has a directory for the copy, which is empty while the move waits for
+ * its turn. The next start finds these directories, and begins all unfinished moves again.
  */
 public final class LogMoves {
 
     /**
-     * A move under way.
+     * A move in progress.
      *
-     * @param bytes of records that are copied
-     * @param offsetLag how many offsets the copy lacks
+     * @param bytes the number of segment bytes copied
+     * @param offsetLag how many offsets the copy is behind
      */
     public record Future(PartitionLog log, Path directory, long bytes, long offsetLag) {}
 
-    /** @param fault why the log stays where it is; null if it has moved */
+    /** @param fault the reason why the move failed, or null if it succeeded */
     public record Ended(TopicPartition partition, Path directory, @Nullable StorageException fault) {}
 
     /**
-     * Where a log is to be.
+     * The requested location of a log.
      *
-     * @param copy the directory of its copy; null if the log does not exist yet
+     * @param copy the directory of its copy, or null if the log does not exist yet
      */
     private record Request(LogDirectory target, @Nullable Path copy) {}
 
     private final ShardState state;
-    private final List<LogDirectory> homes;
+    private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs;
     private final Disk disk;
 
@@ -64,81 +64,87 @@ public final class LogMoves {
 
     private final List<Ended> ended = new ArrayList<>(0);
     private @Nullable LogMove move;
-    private @Nullable CopyTicket out;
+    private @Nullable CopyTicket inFlight;
     private boolean isAlmostThere;
 
-    /** The move that the ticket was for, if it has been cancelled since. */
+    /** A move that was cancelled while its ticket was in flight. */
     private @Nullable LogMove cancelled;
 
-    /** @param logs those of the shard, as they come and go */
-    LogMoves(ShardState state, List<LogDirectory> homes, Map<TopicPartition, PartitionLog> logs) {
+    /** @param logs a live view of the shard's logs */
+    LogMoves(ShardState state, List<LogDirectory> logDirs, Map<TopicPartition, PartitionLog> logs) {
         this.state = state;
-        this.homes = homes;
+        this.logDirs = logDirs;
         this.logs = logs;
         this.disk = state.bench().disk();
     }
 
-    /** A name for a directory that only waits for its removal. */
-    static Path aside(TopicPartition partition, Path home, ShardState state) {
-        return home.resolve(partition + "." + state.uniqueName() + LogDirectories.DELETE_SUFFIX);
+    /** Returns a unique path for a directory that is scheduled for deletion. */
+    static Path aside(TopicPartition partition, Path logDir, ShardState state) {
+        return logDir.resolve(partition + "." + state.uniqueName() + LogDirectories.DELETE_SUFFIX);
     }
 
-    /** Continues the moves of the last process. A copy of a log that may be in an unreadable directory stays as it is. */
+    /**
+     * Resumes the moves of the previous process. A copy is left untouched if its original may be in an unreadable
+     * directory.
+     */
     void resume(List<LogDirectories.Listing> listings, Predicate<TopicPartition> owns) {
         boolean isWhole = listings.stream().allMatch(listing -> listing.fault() == null);
-        for (int i = 0; i < homes.size(); i++) {
-            LogDirectory home = homes.get(i);
+        for (int i = 0; i < logDirs.size(); i++) {
+            LogDirectory logDir = logDirs.get(i);
             listings.get(i).partitions().stream()
                     .map(LogDirectories.Found::partition)
                     .filter(partition -> owns.test(partition) && !logs.containsKey(partition))
-                    .forEach(torn ->
-                            wanted.put(torn, new Request(home, null))); // the same directory when it is created again
+                    .forEach(torn -> wanted.put(
+                            torn, new Request(logDir, null))); // a half-created log is recreated in the same directory
             for (String name : listings.get(i).futures()) {
                 TopicPartition partition = FutureLogs.partition(name).orElseThrow();
                 PartitionLog log = logs.get(partition);
                 if (!owns.test(partition) || (log == null && !isWhole)) {
                     continue;
                 }
-                Path copy = home.path().resolve(name);
-                if (log == null || log.home().equals(home) || wanted.containsKey(partition)) {
-                    retire(home, partition, copy);
+                Path copy = logDir.path().resolve(name);
+                if (log == null || log.logDir().equals(logDir) || wanted.containsKey(partition)) {
+                    retire(logDir, partition, copy);
                 } else {
-                    wanted.put(partition, new Request(home, emptied(home, partition, copy)));
+                    wanted.put(partition, new Request(logDir, emptied(logDir, partition, copy)));
                 }
             }
         }
     }
 
-    /** An empty directory in place of a copy that was begun. It is on disk before the old one goes, so that no crash loses the move. */
-    private Path emptied(LogDirectory home, TopicPartition partition, Path copy) {
+    /**
+     * Replaces a partial copy with an empty directory. The new directory is durable before the old one is removed, so a
+     * crash cannot lose the move.
+     */
+    private Path emptied(LogDirectory logDir, TopicPartition partition, Path copy) {
         try {
             if (disk.list(copy).isEmpty()) {
                 return copy;
             }
-            Path empty = createCopy(home, partition);
-            disk.syncDirectory(home.path());
-            retire(home, partition, copy);
+            Path empty = createCopy(logDir, partition);
+            disk.syncDirectory(logDir.path());
+            retire(logDir, partition, copy);
             return empty;
         } catch (StorageException noRoom) {
-            return copy; // the move writes over its files
+            return copy; // the move overwrites its files
         }
     }
 
-    private Path createCopy(LogDirectory home, TopicPartition partition) {
-        Path copy = home.path().resolve(FutureLogs.name(partition, state.uniqueName()));
+    private Path createCopy(LogDirectory logDir, TopicPartition partition) {
+        Path copy = logDir.path().resolve(FutureLogs.name(partition, state.uniqueName()));
         disk.createDirectories(copy);
-        unsynced.add(home);
+        unsynced.add(logDir);
         return copy;
     }
 
-    private void retire(LogDirectory home, TopicPartition partition, Path copy) {
-        Path aside = aside(partition, home.path(), state);
+    private void retire(LogDirectory logDir, TopicPartition partition, Path copy) {
+        Path aside = aside(partition, logDir.path(), state);
         try {
             disk.rename(copy, aside);
             LogFiles.retire(disk, aside, this::remove);
         } catch (StorageException e) {
             if (e.kind() != Kind.NOT_FOUND) {
-                home.fail(e);
+                logDir.fail(e);
             }
         }
     }
@@ -148,20 +154,21 @@ public final class LogMoves {
     }
 
     /**
-     * Requests that a log moves to that log directory, and no longer to another. One that does not exist yet will be created there.
+     * Requests a move to the given log directory, replacing any earlier request. A log that does not exist yet will be
+     * created there.
      *
      * @return false if there is no such log directory
      * @throws StorageException if that directory is offline or full, or the log is offline
      */
     public boolean want(TopicPartition partition, Path directory) {
-        LogDirectory home = homes.stream()
+        LogDirectory logDir = logDirs.stream()
                 .filter(it -> absolute(it.path()).equals(absolute(directory)))
                 .findFirst()
                 .orElse(null);
-        if (home == null) {
+        if (logDir == null) {
             return false;
         }
-        StorageException fault = home.fault();
+        StorageException fault = logDir.fault();
         PartitionLog log = logs.get(partition);
         if (fault == null && log != null) {
             fault = log.fault();
@@ -170,31 +177,32 @@ public final class LogMoves {
             throw fault;
         }
         Request known = wanted.get(partition);
-        if (known == null || !known.target().equals(home)) {
-            boolean moves = log != null && !log.home().equals(home);
-            Path copy =
-                    moves ? createCopy(home, partition) : null; // before the old one goes: a crash leaves one at least
+        if (known == null || !known.target().equals(logDir)) {
+            boolean moves = log != null && !log.logDir().equals(logDir);
+            Path copy = moves
+                    ? createCopy(logDir, partition)
+                    : null; // before the old copy is removed, so that a crash leaves at least one
             cancel(partition);
             if (moves || log == null) {
-                wanted.put(partition, new Request(home, copy));
+                wanted.put(partition, new Request(logDir, copy));
             }
         }
         return true;
     }
 
     /**
-     * Blocks until all requests are on disk. A request may be answered after that.
+     * Blocks until all requested moves are durable. Call it before responding to the client.
      *
      * @throws StorageException if a log directory failed; it is offline now
      */
     public void store() {
         for (Iterator<LogDirectory> changed = unsynced.iterator(); changed.hasNext(); changed.remove()) {
-            LogDirectory home = changed.next();
-            if (home.fault() == null) {
+            LogDirectory logDir = changed.next();
+            if (logDir.fault() == null) {
                 try {
-                    disk.syncDirectory(home.path());
+                    disk.syncDirectory(logDir.path());
                 } catch (StorageException e) {
-                    home.fail(e);
+                    logDir.fail(e);
                     throw e;
                 }
             }
@@ -205,13 +213,13 @@ public final class LogMoves {
         return path.toAbsolutePath().normalize();
     }
 
-    /** The log stays where it is. */
+    /** Cancels the partition's move, if any. */
     void cancel(TopicPartition partition) {
         Request request = wanted.remove(partition);
         LogMove current = move;
         if (current != null && current.log().topicPartition().equals(partition)) {
             move = null;
-            if (out == null) {
+            if (inFlight == null) {
                 discard(current);
             } else {
                 cancelled = current;
@@ -222,17 +230,17 @@ public final class LogMoves {
         }
     }
 
-    /** Where a new log is to be created. */
-    LogDirectory homeOfNew(TopicPartition partition) {
+    /** Chooses the log directory for a new log. */
+    LogDirectory logDirForNewLog(TopicPartition partition) {
         Request request = wanted.remove(partition);
         if (request == null || request.target().fault() != null) {
-            return LogDirectory.roomiest(homes);
+            return LogDirectory.leastLoaded(logDirs);
         }
         unsynced.add(request.target());
         return request.target();
     }
 
-    /** The moves under way, and those that wait for their turn. */
+    /** Returns the running and the queued moves. */
     public List<Future> underWay() {
         List<Future> all = new ArrayList<>(0);
         LogMove current = move;
@@ -249,27 +257,27 @@ public final class LogMoves {
         return all;
     }
 
-    /** The moves that have ended since the last call. */
+    /** Returns the moves that have ended since the last call. */
     public List<Ended> takeEnded() {
         List<Ended> taken = List.copyOf(ended);
         ended.clear();
         return taken;
     }
 
-    /** Whether nothing is left to be copied but what {@link ShardLog#endTurn} copies itself. */
+    /** Returns true if {@link ShardLog#endTurn} can copy the rest of the current move itself. */
     public boolean isAlmostThere() {
         return move != null && isAlmostThere;
     }
 
-    /** The next piece to copy; empty while there is none, or one is out. */
+    /** Returns the next chunk to copy. It is empty if there is no work or a chunk is in flight. */
     public CopyTicket next(long maxBytes) {
-        if (out == null && (move != null || begin())) {
+        if (inFlight == null && (move != null || begin())) {
             LogMove current = Objects.requireNonNull(move);
             try {
                 isAlmostThere = current.isAlmostThere();
                 if (!isAlmostThere) {
                     CopyTicket ticket = current.next(maxBytes);
-                    out = ticket.isEmpty() ? null : ticket;
+                    inFlight = ticket.isEmpty() ? null : ticket;
                     return ticket;
                 }
             } catch (StorageException e) {
@@ -297,9 +305,9 @@ public final class LogMoves {
         return false;
     }
 
-    /** The piece has come back. */
+    /** Handles the outcome of a ticket from {@link #next}. */
     public void copied(CopyTicket ticket) {
-        out = null;
+        inFlight = null;
         LogMove late = cancelled;
         LogMove current = move;
         if (late != null) {
@@ -336,7 +344,7 @@ public final class LogMoves {
     void finish(List<LogFailure> failures) {
         LogMove current = move;
         if (current == null
-                || out != null
+                || inFlight != null
                 || !isAlmostThere
                 || current.log().tickets().isInBackground()) {
             return;
@@ -372,7 +380,7 @@ public final class LogMoves {
         }
     }
 
-    /** A failed write takes its log directory along; a full disk does not. */
+    /** Aborts the move. Any failure other than a full disk also takes the target directory offline. */
     private void targetFailed(LogMove current, StorageException fault) {
         if (fault.kind() != Kind.NO_SPACE) {
             current.target().fail(fault);
@@ -386,18 +394,18 @@ public final class LogMoves {
         cancel(partition);
     }
 
-    /** Removes the copy, and does not take the move up again after a crash. */
+    /** Durably removes the copy, so that the move does not resume after a crash. */
     private void discard(LogMove given) {
         given.log().state().cleaning().resume();
-        LogDirectory home = given.target();
-        if (home.fault() != null) {
+        LogDirectory logDir = given.target();
+        if (logDir.fault() != null) {
             return;
         }
-        retire(home, given.log().topicPartition(), given.copy());
+        retire(logDir, given.log().topicPartition(), given.copy());
         try {
-            disk.syncDirectory(home.path());
+            disk.syncDirectory(logDir.path());
         } catch (StorageException e) {
-            home.fail(e);
+            logDir.fail(e);
         }
     }
 }

@@ -3,17 +3,17 @@ package io.tailrace.log;
 
 import java.util.List;
 
-/** What a {@link PartitionLog#read} found. */
+/** The result of {@link PartitionLog#read}. */
 public sealed interface LogRead {
 
     /**
-     * Whole batches in offset order. The caller {@link #release}s it exactly once, when the bytes have left.
+     * Whole batches in offset order. The caller must call {@link #release} exactly once, after sending the bytes.
      *
-     * @param slices in order; empty when nothing lies in the range, or when not even one batch fits
-     * @param sizeBytes of all slices
-     * @param baseOffset of the first batch: at or below the offset asked for, as a batch is never split; the offset asked for
-     *     when there is nothing
-     * @param endOffset exclusive: where to read on
+     * @param slices empty if the range has no batch, or the first batch does not fit
+     * @param sizeBytes the total size of the slices
+     * @param baseOffset the first batch's base offset, which may be below the requested offset; the requested offset if
+     *     there is no batch
+     * @param endOffset the offset for the next read
      */
     record Records(List<LogSlice> slices, int sizeBytes, long baseOffset, long endOffset) implements LogRead {
         public Records {
@@ -36,6 +36,6 @@ public sealed interface LogRead {
     /** The offset lies outside {@code [logStartOffset, logEndOffset]}. Nothing to release. */
     record OutOfRange(long offset, long logStartOffset, long logEndOffset) implements LogRead {}
 
-    /** The log is offline, or became so by this read. Nothing to release. */
+    /** The log is offline, possibly as a result of this read. Nothing to release. */
     record Unavailable(String reason) implements LogRead {}
 }

@@ -5,7 +5,7 @@ import io.tailrace.log.segment.SegmentRange;
 import io.tailrace.log.segment.Segments;
 import java.util.List;
 
-/** Finds the batches a fetch asks for; the bytes stay where they are. */
+/** Locates the batches for a fetch without copying them. */
 final class LogReader {
 
     private LogReader() {}

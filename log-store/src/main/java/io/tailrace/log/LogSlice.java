@@ -6,30 +6,29 @@ import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.disk.StorageException.Kind;
 import java.nio.ByteBuffer;
 
-/** A run of bytes of a log: whole record batches, in offset order. */
+/** A contiguous range of whole record batches, in offset order. */
 public sealed interface LogSlice {
 
-    /** Length in bytes. */
     int sizeBytes();
 
     /** Copies the whole slice into {@code target}, which must have room for it. Any thread, until the slice is released. */
     void copyTo(ByteBuffer target);
 
-    /** Gives back what keeps the bytes alive; once, from any thread. The slice must not be touched afterwards. */
+    /** Releases the underlying file or buffer. Call it once, from any thread, and do not use the slice afterwards. */
     void release();
 
     /**
      * Bytes in a segment file, for {@code transferTo} through {@code file.file().channel()}.
      *
      * @param file holds one reference for this slice
-     * @param position in the file, bytes
+     * @param position the byte position in the file
      */
     record OfFile(SharedFile file, long position, int sizeBytes) implements LogSlice {
         @Override
         public void copyTo(ByteBuffer target) {
             ByteBuffer window = target.slice(target.position(), sizeBytes);
             if (file.file().read(window, position) != sizeBytes) {
-                throw new StorageException(Kind.CORRUPT, "a segment is shorter than its log says");
+                throw new StorageException(Kind.CORRUPT, "a segment file is shorter than expected");
             }
             target.position(target.position() + sizeBytes);
         }
@@ -44,7 +43,7 @@ public sealed interface LogSlice {
      * Bytes that are in memory and not yet in their segment.
      *
      * @param bytes read-only; position and limit frame the slice
-     * @param lease keeps the memory from being used again
+     * @param lease releases the memory for reuse
      */
     record OfMemory(ByteBuffer bytes, Runnable lease) implements LogSlice {
         @Override

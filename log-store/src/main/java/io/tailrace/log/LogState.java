@@ -24,12 +24,12 @@ final class LogState {
 
     private static final long UNKNOWN = -1;
 
-    /** A log of more segments does not leave the memory: to load it again would hold its shard up. */
-    private static final int MOST_SEGMENTS_TO_REST = 100;
+    /** A log with more segments is never unloaded, because reloading it would stall its shard. */
+    private static final int MAX_SEGMENTS_TO_UNLOAD = 100;
 
     private final PartitionLog log;
     private final ShardState shard;
-    private final LogDirectory home;
+    private final LogDirectory logDir;
     private final TopicPartition partition;
     private final Uuid topicId;
     private final LogFiles files;
@@ -61,23 +61,23 @@ final class LogState {
     private @Nullable StorageException fault;
 
     /**
-     * @param log the owner of this state, by which the shard knows the log
-     * @param known what is known of a log that is there; {@link LogCheckpoint#empty} for a new one
+     * @param log the owner of this state
+     * @param known the checkpoint entry of an existing log, or {@link LogCheckpoint#empty} for a new one
      */
     LogState(
             PartitionLog log,
             ShardState shard,
-            LogDirectory home,
+            LogDirectory logDir,
             TopicPartition partition,
             Uuid topicId,
             LogConfig config,
             LogCheckpoint known) {
         this.log = log;
         this.shard = shard;
-        this.home = home;
+        this.logDir = logDir;
         this.partition = partition;
         this.topicId = topicId;
-        this.files = new LogFiles(shard.bench().disk(), home.path(), partition);
+        this.files = new LogFiles(shard.bench().disk(), logDir.path(), partition);
         this.config = config;
         this.logStartOffset = known.logStartOffset();
         this.logEndOffset = known.endOffset();
@@ -97,8 +97,8 @@ final class LogState {
         return shard;
     }
 
-    LogDirectory home() {
-        return home;
+    LogDirectory logDir() {
+        return logDir;
     }
 
     TopicPartition partition() {
@@ -141,7 +141,7 @@ final class LogState {
         return logStartOffset;
     }
 
-    /** {@link IdleRetention#dueMs}. */
+    /** Returns the cached result of {@link IdleRetention#dueMs}. */
     long idleRetentionMs() {
         if (idleRetentionMs == UNKNOWN) {
             idleRetentionMs = IdleRetention.dueMs(
@@ -154,24 +154,24 @@ final class LogState {
         logStartOffset = offset;
     }
 
-    /** The end (exclusive) of what is written. */
+    /** Returns the exclusive end offset of the written batches. */
     long logEndOffset() {
         settle();
         return logEndOffset;
     }
 
-    /** The end (exclusive) of what is written or staged. */
+    /** Returns the exclusive end offset of the written and staged batches. */
     long nextOffset() {
         settle();
         return nextOffset;
     }
 
-    /** Batches up to that offset (exclusive) are staged. */
+    /** Records that batches are staged up to {@code offset} (exclusive). */
     void stagedTo(long offset) {
         nextOffset = offset;
     }
 
-    /** The written part ends at {@code offset}, and nothing is staged. */
+    /** Sets the log end offset, with no batches staged. */
     void endAt(long offset) {
         logEndOffset = offset;
         nextOffset = offset;
@@ -203,12 +203,12 @@ final class LogState {
         return known == null ? forgottenUpTo : known.producers().forgottenUpTo();
     }
 
-    /** The log is looked at when it is first used, and what a crash left to be done is done then. */
+    /** Defers crash recovery until the log is first used. */
     void recoverLater(CrashRecovery left) {
         recovery = left;
     }
 
-    /** Whether the log still needs recovery after a crash. */
+    /** Returns true if the log still needs crash recovery. */
     boolean isUnrecovered() {
         return recovery != null;
     }
@@ -219,29 +219,29 @@ final class LogState {
             try {
                 loaded();
             } catch (StorageException e) {
-                fence(e); // a full disk, too: what was promised is not all here
+                fence(e); // even on a full disk, because acknowledged records may be missing
             }
         }
     }
 
-    /** What the log has in memory, if it is in use. */
+    /** Returns the loaded log, or null if it is not in memory. */
     @Nullable
     LoadedLog inMemory() {
         return loaded;
     }
 
-    /** The summary that stays in memory after an idle log was unloaded. */
+    /** Returns the summary that stays in memory after an idle log was unloaded, or null. */
     @Nullable
     RestingLog resting() {
         return resting;
     }
 
-    /** The log was just created: there is nothing to load. */
+    /** Initializes a new log, which has no files to load. */
     void beginEmpty() {
         resting = RestingLog.empty();
     }
 
-    /** Notes a read or write of the log. Housekeeping does not count. */
+    /** Records a read or write of the log. Housekeeping does not count. */
     void used() {
         usedAtMs = shard.nowMs();
     }
@@ -250,7 +250,7 @@ final class LogState {
         return usedAtMs;
     }
 
-    /** Loads the log if need be; throws if it is offline. */
+    /** Returns the loaded log, loading it if necessary. Throws if the log is offline. */
     LoadedLog loaded() {
         StorageException cause = fault();
         if (cause != null) {
@@ -315,12 +315,13 @@ final class LogState {
         if (left != null) {
             recover(left, found);
         } else if (logEndOffset > syncs.syncedEndOffset() || found.wasCut()) {
-            // What a crash left, and that it was cut, counts once it is synced, also if nothing is appended to it.
+            // Recovered batches and a truncated tail must be synced even if nothing more is appended.
             found.segments().addUnsyncedFrom(syncs.syncedEndOffset());
             syncs.filesChanged();
             shard.unsynced().add(log);
         } else if (found.segments().active().sizeBytes() == 0) {
-            found.segments().addUnsyncedFrom(syncs.syncedEndOffset()); // that the one before was sealed
+            found.segments()
+                    .addUnsyncedFrom(syncs.syncedEndOffset()); // the previous segment's sealing may not be synced
         }
         return found;
     }
@@ -329,24 +330,24 @@ final class LogState {
         try {
             left.run(found);
         } catch (StorageException e) {
-            fence(e); // a full disk, too: what was promised is not all here
+            fence(e); // even on a full disk, because acknowledged records may be missing
             throw e;
         }
     }
 
-    /** Has a file or directory removed after a while; readers may be at it. */
+    /** Schedules a file or directory for deletion after a delay, because readers may still use it. */
     void retire(Path path) {
         shard.removals().add(path, shard.nowMs() + config.segments().fileDeleteDelayMs());
     }
 
     /**
-     * Lets go of what can be had again from the log's files.
+     * Unloads an idle log, keeping only the state that its files may lack.
      *
-     * @return false if the log cannot do without it now
+     * @return false if the log is busy
      */
     boolean rest() {
         LoadedLog known = loaded;
-        if (known != null && !mayRest(known)) {
+        if (known != null && !canUnload(known)) {
             return false;
         }
         isListed = false;
@@ -357,38 +358,38 @@ final class LogState {
             resting = left;
             countProducers();
             files.rest();
-            idleRetentionMs = UNKNOWN; // it was written to since its files were looked at
+            idleRetentionMs = UNKNOWN; // the log may have been written since the last estimate
         }
         return true;
     }
 
-    /** Has the newest file end with the log. */
-    void giveRoomBack() {
+    /** Releases the preallocated space of the active segment. */
+    void releasePreallocation() {
         LoadedLog known = loaded;
         if (known != null && fault() == null) {
-            tidies(() -> known.segments().giveRoomBack());
+            tryHousekeeping(() -> known.segments().releasePreallocation());
         }
     }
 
-    private boolean mayRest(LoadedLog known) {
-        boolean isAtWork = fault() != null
+    private boolean canUnload(LoadedLog known) {
+        boolean isBusy = fault() != null
                 || shard.staged().contains(log)
                 || shard.journaled().contains(log)
                 || !tickets.isQuiet()
                 || cleaning.isBusy()
-                || known.segments().all().size() > MOST_SEGMENTS_TO_REST
+                || known.segments().all().size() > MAX_SEGMENTS_TO_UNLOAD
                 || !known.producers().isSettled();
-        if (isAtWork) {
+        if (isBusy) {
             return false;
         }
-        return tidies(() -> {
+        return tryHousekeeping(() -> {
             known.segments().flushEntries();
-            known.segments().giveRoomBack();
+            known.segments().releasePreallocation();
         });
     }
 
-    /** Does what can wait while the disk is full; whether it is done. */
-    private boolean tidies(Runnable work) {
+    /** Runs work that may be skipped while the disk is full. Returns true if it succeeded. */
+    private boolean tryHousekeeping(Runnable work) {
         try {
             work.run();
             return true;
@@ -400,12 +401,12 @@ final class LogState {
         }
     }
 
-    /** Goes back to a dozen fields; the next use loads. */
+    /** Closes the segments and drops all loaded state. The next use reloads the log. */
     void unload() {
         resting = null;
         LoadedLog known = loaded;
         if (known != null) {
-            cleaning.voidClaim();
+            cleaning.revokeClaim();
             forgottenUpTo = known.producers().forgottenUpTo();
             known.segments().close();
             loaded = null;
@@ -413,7 +414,7 @@ final class LogState {
         countProducers();
     }
 
-    /** Reports a changed number of producers to the shard, which may evict some of any log. */
+    /** Reports a changed number of producers to the shard, which may then evict producers from any log. */
     void countProducers() {
         int before = producerCount;
         if (loaded != null) {
@@ -448,42 +449,42 @@ final class LogState {
         countProducers();
     }
 
-    /** The log is about to go, and whatever a crash left of it. */
+    /** Cancels a pending crash recovery, because the log is being removed. */
     void forgetRecovery() {
         recovery = null;
     }
 
-    /** As {@link #unload} and {@link #loaded}, but the leader epochs stay: they are right, and not on disk yet. */
+    /** Reloads the log but keeps the given leader epochs, which are not on disk yet. */
     void reload(LeaderEpochs epochs) {
         epochsAtReload = epochs;
         unload();
         loaded();
     }
 
-    /** Goes on with what the log had in memory in another directory; the files here are the same. */
+    /** Loads a moved log from its new directory, reusing its epochs and producer state. */
     void takeOver(LoadedLog there) {
         epochsAtReload = there.epochs();
         producersAtReload = there.producers();
         loaded();
     }
 
-    /** No more appends or reads of this log. */
+    /** Takes this log offline. */
     void fence(StorageException cause) {
         if (fault == null) {
             fault = cause;
         }
     }
 
-    /** As {@link #fence}, after a failed write: which takes the whole log directory along. */
+    /** Takes this log and its whole log directory offline, after a failed write. */
     void fail(StorageException cause) {
         fence(cause);
-        home.fail(cause);
+        logDir.fail(cause);
     }
 
-    /** Why the log is offline; null while it is not. */
+    /** Returns the failure that took the log offline, or null. */
     @Nullable
     StorageException fault() {
-        return fault != null ? fault : home.fault();
+        return fault != null ? fault : logDir.fault();
     }
 
     /** Runs work. If it fails the log goes offline, unless the disk was full. */

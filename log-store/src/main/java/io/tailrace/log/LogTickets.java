@@ -18,12 +18,12 @@ import java.util.List;
 /** Adds the unsynced files of one log to a {@link SyncTicket}, and advances the log's durable end after the sync. */
 final class LogTickets {
 
-    /** When a log that defers its syncs is due. */
+    /** The flush policy of a log that defers its syncs. */
     private static final LogConfig.FlushConfig DEFERRED = new LogConfig.FlushConfig(Long.MAX_VALUE, 100);
 
     private final LogState state;
     private final ShardState shard;
-    private final LogDirectory home;
+    private final LogDirectory logDir;
     private final LogFiles files;
     private final SyncState syncs;
     private final Unsynced unsynced = new Unsynced();
@@ -34,11 +34,11 @@ final class LogTickets {
     private long journalFloor;
     private boolean defers;
 
-    /** @param known what the last checkpoint said */
+    /** @param known the log's entry in the last checkpoint */
     LogTickets(LogState state, LogCheckpoint known) {
         this.state = state;
         this.shard = state.shard();
-        this.home = state.home();
+        this.logDir = state.logDir();
         this.files = state.files();
         this.syncs = state.syncs();
         this.pendingEpochs = known.epochs();
@@ -54,8 +54,8 @@ final class LogTickets {
     }
 
     /**
-     * An epoch is written down in the shard's checkpoint, where a thousand elections are one write; the partition's own file
-     * follows when the log has more to sync anyway.
+     * Records a new epoch in the shard's checkpoint, where one write covers a thousand elections. The partition's own
+     * epoch file is updated with the next producer snapshot.
      */
     void epochStarted(int epoch, long startOffset) {
         List<EpochStart> pending = new ArrayList<>(pendingEpochs);
@@ -75,22 +75,25 @@ final class LogTickets {
     /** See {@link PartitionLog#deferSyncs}. */
     void defer(boolean now) {
         if (defers && !now && state.log().durableEndOffset() < state.logEndOffset()) {
-            syncs.filesChanged(); // even if a ticket is out: the caller waits only for tickets that are taken later
+            syncs.filesChanged(); // even while a ticket is in flight, because the caller waits only for later tickets
             shard.unsynced().add(state.log());
         }
         defers = now;
     }
 
-    /** The journal's promise is for the whole log, so a log with new entries there cannot defer its other writes. */
+    /**
+     * Returns the effective flush policy. A log with new journal entries cannot defer syncs, because the journal's sync
+     * marks the whole log as durable.
+     */
     private LogConfig.FlushConfig flush() {
         LogConfig.FlushConfig flush = state.config().flush();
         return defers && flush.syncsEveryBatch() && !shard.journaled().contains(state.log()) ? DEFERRED : flush;
     }
 
     /**
-     * Puts all that is not on disk yet into the ticket, if the topic's settings want it there now.
+     * Adds the log's unsynced files to the ticket if the flush policy requires a sync.
      *
-     * @param closing whether they do not matter, because the log is being closed
+     * @param closing true to ignore the policy, because the log is being closed
      */
     void collect(SyncTicket ticket, long nowMs, boolean closing) {
         if (state.fault() != null) {
@@ -101,15 +104,16 @@ final class LogTickets {
             return;
         }
         if (syncs.isNew()) {
-            files.addCreation(ticket, home);
+            files.addCreation(ticket, logDir);
         }
         long snapshotOffset = syncs.isSnapshotDue() ? collectDerived(ticket, closing) : SyncTicket.NO_SNAPSHOT;
         if (unsynced.isDirectory()) {
-            ticket.directory(home, files.directory());
+            ticket.directory(logDir, files.directory());
         }
         if (!unsynced.isEmpty() || !inBackground.isEmpty()) {
-            List<SharedFile> target = ticket.files(home);
-            inBackground.forEach(file -> target.add(file.retain())); // this promise is about their bytes, too
+            List<SharedFile> target = ticket.files(logDir);
+            inBackground.forEach(
+                    file -> target.add(file.retain())); // this ticket's durable end depends on these files too
             unsynced.drainTo(target, state.inMemory() != null);
         }
         ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), snapshotOffset);
@@ -118,8 +122,10 @@ final class LogTickets {
     }
 
     /**
-     * The producers' snapshot and the epochs. A log that closes has its epochs in the checkpoint, and its snapshot carries a CRC:
-     * if a power cut takes that, the next start reads batch headers instead. So closing a thousand logs costs no sync for these.
+     * Writes the producer snapshot and the leader epochs, and returns the snapshot's offset.
+     *
+     * <p>A closing log syncs neither, so closing a thousand logs stays cheap. Its epochs are in the checkpoint. Its
+     * snapshot has a CRC, and recovery reads the batch headers if a power cut tore it.
      */
     private long collectDerived(SyncTicket ticket, boolean closing) {
         LoadedLog loaded = state.loaded();
@@ -130,10 +136,10 @@ final class LogTickets {
         if (closing) {
             files.writeSnapshot(offset, snapshot);
         } else {
-            ticket.writeDerived(home, files.snapshot(offset), snapshot);
+            ticket.writeDerived(logDir, files.snapshot(offset), snapshot);
             if (!pendingEpochs.isEmpty()) {
                 ticket.write(
-                        home,
+                        logDir,
                         files.file(LogLoader.LEADER_EPOCHS),
                         loaded.epochs().checkpoint());
                 pendingEpochs = List.of();
@@ -143,12 +149,12 @@ final class LogTickets {
         return offset;
     }
 
-    /** Everything derived goes to its file, so that the next start reads none of the segments. */
+    /** Flushes indexes and producer state, so that the next start need not scan the segments. */
     void prepareClose() {
         LoadedLog loaded = state.inMemory();
         if (loaded != null && state.fault() == null) {
             loaded.segments().flushIndexes();
-            loaded.segments().giveRoomBack();
+            loaded.segments().releasePreallocation();
             if (syncs.isChanged()) {
                 syncs.snapshotDue();
                 shard.unsynced().add(state.log());
@@ -161,11 +167,12 @@ final class LogTickets {
         }
     }
 
-    /** Makes what is in the journal part of the ticket's promise. */
+    /** Registers the log's journal entries with the ticket, so that its sync advances the durable end. */
     void collectJournaled(SyncTicket ticket) {
         if (state.fault() == null) {
             if (syncs.isNew() && !syncs.isNameDurable()) {
-                ticket.directory(home, home.path()); // its topic id is in the checkpoint, its batches in the journal
+                ticket.directory(
+                        logDir, logDir.path()); // its topic id is in the checkpoint, its batches in the journal
             }
             ticket.promise(
                     state.log(), Place.JOURNAL, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
@@ -181,35 +188,35 @@ final class LogTickets {
             return;
         }
         if (syncs.isNew() && !syncs.isNameDurable()) {
-            return; // what is durable in a log without a name is lost; the ticket that it is in next sees to that
+            return; // a crash would lose the whole directory; the next regular ticket syncs its name
         }
         if (unsynced.isDirectory()) {
-            ticket.directory(home, files.directory());
+            ticket.directory(logDir, files.directory());
         }
         unsynced.drainTo(inBackground, state.inMemory() != null);
-        inBackground.forEach(file -> ticket.files(home).add(file.retain()));
+        inBackground.forEach(file -> ticket.files(logDir).add(file.retain()));
         ticket.promise(state.log(), Place.SEGMENTS, state.logEndOffset(), syncs.truncations(), SyncTicket.NO_SNAPSHOT);
     }
 
-    /** Whether nothing of the log is in a ticket, or has to be in the next one. */
+    /** Returns true if the log is in no ticket and no sync is due. */
     boolean isQuiet() {
         return !syncs.isInTicket()
                 && inBackground.isEmpty()
                 && !syncs.isDue(state.config().flush(), shard.nowMs());
     }
 
-    /** Whether a background ticket has some of the log's files. */
+    /** Returns true while a background ticket holds some of the log's files. */
     boolean isInBackground() {
         return !inBackground.isEmpty();
     }
 
-    /** The ticket with this log's background files has come back. */
+    /** Releases the files after their background ticket has finished. */
     void backgroundDone() {
         inBackground.forEach(SharedFile::release);
         inBackground.clear();
     }
 
-    /** The ticket has come back, and all in it is on disk. */
+    /** Advances the durable end after a successful sync, unless the log was truncated meanwhile. */
     void synced(SyncTicket.Promise promise) {
         if (promise.truncations() != syncs.truncations()) {
             if (promise.snapshotOffset() != SyncTicket.NO_SNAPSHOT) {
@@ -221,45 +228,45 @@ final class LogTickets {
             syncs.journalSyncedTo(promise.endOffset());
         } else {
             syncs.syncedTo(promise.endOffset());
-            home.journal().synced(state.log(), syncs.syncedEndOffset());
+            logDir.journal().synced(state.log(), syncs.syncedEndOffset());
         }
     }
 
-    /** Blocks until the segments hold, on disk, all of the log. */
+    /** Syncs all segments of the log, blocking the caller. */
     void syncNow(LoadedLog loaded) {
         inBackground.forEach(file -> file.file().sync());
         loaded.segments().addUnsyncedFrom(syncs.syncedEndOffset());
         loaded.segments().syncNow();
         syncs.syncedTo(state.logEndOffset());
-        home.journal().synced(state.log(), state.logEndOffset());
+        logDir.journal().synced(state.log(), state.logEndOffset());
     }
 
-    /** The sequence of the last journal entry that no longer concerns the log. */
+    /** Returns the sequence up to which recovery ignores this log's journal entries. */
     long journalFloor() {
         return journalFloor;
     }
 
     /**
-     * Makes sure that a crash cannot undo a cut, nor take it for damage. Blocking, as cuts are rare.
+     * Prepares a truncation, so that recovery neither undoes it nor mistakes it for corruption. It blocks, which is
+     * acceptable because truncations are rare.
      *
-     * <p>What only the journal has on disk gets there in the segments, and the journal's entries so far no longer concern this
-     * log: else a replay would bring back what was cut. And a cut below a recovery point that may be on disk is announced there:
-     * only then is less than that no damage.
+     * <p>Journaled batches are synced in the segments and their entries are invalidated, or a replay would restore the
+     * truncated batches. A truncation below a checkpointed recovery point is recorded in a {@link TruncationNote}.
      *
-     * @param endOffset where the log is going to end
-     * @param startOffset where it is going to start
+     * @param endOffset the log end offset after the truncation
+     * @param startOffset the log start offset after the truncation
      */
     void beforeCut(LoadedLog loaded, long endOffset, long startOffset) {
         boolean leavesJournal = syncs.wasJournaled();
         if (leavesJournal) {
             syncNow(loaded);
-            journalFloor = home.journal().lastSequence();
-            home.journal().forget(state.log());
+            journalFloor = logDir.journal().lastSequence();
+            logDir.journal().forget(state.log());
             shard.journaled().remove(state.log());
             syncs.leaveJournal();
         }
         long recoveryPoint = Math.min(endOffset, syncs.syncedEndOffset());
-        // That the log starts where it does may be known here only.
+        // The new log start offset may not be stored anywhere else.
         boolean beginsAnew = endOffset < startOffset || startOffset != state.logStartOffset();
         if (leavesJournal || recoveryPoint < syncs.checkpointed() || beginsAnew) {
             files.noteTruncation(
@@ -268,12 +275,12 @@ final class LogTickets {
         }
     }
 
-    /** What is written down of a deleted log of the same name, or in a journal, does not concern this one. */
+    /** Returns a note that invalidates the checkpoint and journal entries of a deleted log of the same name. */
     TruncationNote noteOfNewLog() {
         return new TruncationNote(shard.checkpointSequence(), 0, 0, journalFloor);
     }
 
-    /** A checkpoint is on disk that knows of the last cut. */
+    /** Deletes the truncation note once a durable checkpoint reflects the last truncation. */
     void forgetCut() {
         if (state.fault() == null && !syncs.isTruncationNoted()) {
             files.forgetTruncation();

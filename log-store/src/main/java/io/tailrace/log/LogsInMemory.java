@@ -19,27 +19,27 @@ final class LogsInMemory<L> {
     /** A log that is unused for this long is unloaded even if there is room for it. */
     static final long IDLE_MS = 300_000;
 
-    private record Place<L>(L log, long sinceMs) {}
+    private record Entry<L>(L log, long sinceMs) {}
 
-    /** Two logs that rest take as much as one that does not takes more than they. */
-    private static final int RESTING_FOR_ONE = 2;
+    /** This many unloaded logs take about as much memory as loading one more log does. */
+    private static final int UNLOADED_PER_LOADED = 2;
 
-    /** So much of the room is for logs in use, however many rest. */
-    private static final int LEAST_SHARE = 4;
+    /** At least 1/4 of the capacity stays available for loaded logs, however many logs are unloaded. */
+    private static final int MIN_CAPACITY_DIVISOR = 4;
 
-    /** So many may be loaded above the number that is to stay, before others have to leave. */
-    private static final int MOST_AHEAD = 2_000;
+    /** The maximum number of logs that may be loaded above the limit before others must be unloaded. */
+    private static final int MAX_OVERSHOOT = 2_000;
 
-    private final int room;
+    private final int capacity;
     private final ToLongFunction<L> usedAtMs;
-    private final ArrayDeque<Place<L>> queue = new ArrayDeque<>();
+    private final ArrayDeque<Entry<L>> queue = new ArrayDeque<>();
 
     /**
-     * @param room for so many logs there is memory if no others rest
-     * @param usedAtMs when a log was last used
+     * @param capacity the number of logs that fit in memory if there are no unloaded ones
+     * @param usedAtMs returns when a log was last used
      */
-    LogsInMemory(int room, ToLongFunction<L> usedAtMs) {
-        this.room = room;
+    LogsInMemory(int capacity, ToLongFunction<L> usedAtMs) {
+        this.capacity = capacity;
         this.usedAtMs = usedAtMs;
     }
 
@@ -48,44 +48,44 @@ final class LogsInMemory<L> {
     }
 
     /**
-     * Above this number, even recently used logs are unloaded.
+     * Returns the limit above which even recently used logs are unloaded.
      *
-     * @param all how many logs there are, in memory or not
+     * @param all the total number of logs, loaded or not
      */
-    int most(int all) {
-        return Math.max(room / LEAST_SHARE, room - all / RESTING_FOR_ONE);
+    int limit(int all) {
+        return Math.max(capacity / MIN_CAPACITY_DIVISOR, capacity - all / UNLOADED_PER_LOADED);
     }
 
-    /** Whether so many were loaded since the last {@link #look} that there should be one before more are. */
+    /** Returns true if {@link #sweep} should run before more logs are loaded. */
     boolean isCrowded(int all) {
-        int most = most(all);
-        return queue.size() > most + Math.min(most, MOST_AHEAD);
+        int limit = limit(all);
+        return queue.size() > limit + Math.min(limit, MAX_OVERSHOOT);
     }
 
-    /** The log is in memory now, and was not before. */
+    /** Registers a log that was just loaded. */
     void add(L log, long nowMs) {
-        queue.add(new Place<>(log, nowMs));
+        queue.add(new Entry<>(log, nowMs));
     }
 
     /**
-     * Has logs leave the memory.
+     * Unloads idle logs and logs above the limit.
      *
-     * @param all how many logs there are, in memory or not
-     * @param leaves has a log leave the memory; false if it cannot now, and is to be asked again later
+     * @param all the total number of logs, loaded or not
+     * @param unload unloads a log; returns false if the log is busy and should be tried again later
      */
-    void look(long nowMs, int all, Predicate<L> leaves) {
-        int most = most(all);
+    void sweep(long nowMs, int all, Predicate<L> unload) {
+        int limit = limit(all);
         for (int left = queue.size(); left > 0; left--) {
-            Place<L> first = queue.getFirst();
-            if (queue.size() <= most && nowMs - first.sinceMs < IDLE_MS) {
+            Entry<L> first = queue.getFirst();
+            if (queue.size() <= limit && nowMs - first.sinceMs < IDLE_MS) {
                 return;
             }
             queue.removeFirst();
             long used = usedAtMs.applyAsLong(first.log);
             if (used > first.sinceMs) {
-                queue.add(new Place<>(first.log, used));
-            } else if (!leaves.test(first.log)) {
-                queue.add(new Place<>(first.log, nowMs));
+                queue.add(new Entry<>(first.log, used));
+            } else if (!unload.test(first.log)) {
+                queue.add(new Entry<>(first.log, nowMs));
             }
         }
     }

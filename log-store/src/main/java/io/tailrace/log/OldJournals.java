@@ -16,8 +16,9 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journals that earlier starts left in a log directory. Read once, for all shards; set aside when each partition that may need
- * them has its entries, on disk, in its segments: which is long after the start. Shards may take from it in parallel.
+ * The journals that earlier starts left in a log directory. They are read once for all shards, which may take entries
+ * in parallel. They become spares when every partition has synced its entries in its segments, usually long after
+ * startup.
  */
 final class OldJournals {
 
@@ -46,7 +47,7 @@ final class OldJournals {
         this.isLeft = new AtomicBoolean(!files.isEmpty());
     }
 
-    /** @param unclean how many partitions may need them; with none, they are set aside at once */
+    /** @param unclean the number of partitions that may need the journals; with 0, they become spares at once */
     static OldJournals read(Disk disk, Path directory, int unclean) {
         JournalFiles journals = new JournalFiles(disk, directory);
         List<Path> files = journals.list();
@@ -64,13 +65,13 @@ final class OldJournals {
         return new OldJournals(disk, directory, files, entries, unclean);
     }
 
-    /** What there is of a partition, in the order it was written. Given out once. */
+    /** Removes and returns a partition's entries, in write order. */
     List<JournalEntry> take(Uuid topicId, int partition) {
         List<JournalEntry> found = entries.remove(new Key(topicId, partition));
         return found == null ? List.of() : found;
     }
 
-    /** A partition no longer needs the journals. */
+    /** Records that one more partition no longer needs the journals. */
     void done() {
         waiting.decrementAndGet();
         setAside();
@@ -84,7 +85,8 @@ final class OldJournals {
         }
         try {
             files.forEach(new JournalFiles(owner, directory)::setAside);
-            owner.syncDirectory(directory); // else a crash brings them back, and with them what a log has cut since
+            owner.syncDirectory(
+                    directory); // otherwise a crash could restore them, and replay batches that were truncated since
         } catch (StorageException e) {
             isLeft.set(true);
             if (e.kind() != Kind.NO_SPACE) {

@@ -30,33 +30,34 @@ import org.jspecify.annotations.Nullable;
 /**
  * One partition's log on this node. Owned by one {@link ShardLog} and by its thread; nothing here is thread-safe.
  *
- * <p>Four offsets, each at most the next: {@link #logStartOffset} &le; {@link #durableEndOffset} &le; {@link #logEndOffset}
- * &le; {@link #nextOffset}. The high watermark is not known here: methods that must respect it take it as an argument.
+ * <p>Four offsets, each at most the next: {@link #logStartOffset} &le; {@link #durableEndOffset} &le;
+ * {@link #logEndOffset} &le; {@link #nextOffset}. The high watermark is not known here: methods that must respect it
+ * take it as an argument.
  *
- * <p>{@link #append} stages batches; {@link ShardLog#endTurn} writes them and returns the failures. After a device failure the
- * log is offline until the process restarts: it rejects appends with KAFKA_STORAGE_ERROR and serves no reads. Appends and reads
- * return that as a value. The other methods throw {@link StorageException}, which takes the log offline unless its kind is
- * NO_SPACE.
+ * <p>{@link #append} stages batches; {@link ShardLog#endTurn} writes them and returns the failures. After a device
+ * failure the log is offline until the process restarts: it rejects appends with KAFKA_STORAGE_ERROR and serves no
+ * reads. Appends and reads return that as a value. The other methods throw {@link StorageException}, which takes the
+ * log offline unless its kind is NO_SPACE.
  *
- * <p>An unused log is a dozen fields: segments, indexes, epochs and producers are loaded when first needed.
+ * <p>Segments, indexes, epochs and producers are loaded on first use.
  */
 public final class PartitionLog {
 
-    // Others when the log has moved to another directory.
+    // Replaced when the log moves to another directory.
     private LogState state;
     private Staging staging;
     private LogCut cut;
     private int epochWhenLoaded = -1;
 
-    /** @param known what is known of a log that is there; {@link LogCheckpoint#empty} for a new one */
+    /** @param known the checkpoint entry of an existing log, or {@link LogCheckpoint#empty} for a new one */
     PartitionLog(
             ShardState shard,
-            LogDirectory home,
+            LogDirectory logDir,
             TopicPartition partition,
             Uuid topicId,
             LogConfig config,
             LogCheckpoint known) {
-        this.state = new LogState(this, shard, home, partition, topicId, config, known);
+        this.state = new LogState(this, shard, logDir, partition, topicId, config, known);
         this.staging = new Staging(state);
         this.cut = new LogCut(state, staging);
     }
@@ -73,85 +74,88 @@ public final class PartitionLog {
         return state.config();
     }
 
-    /** Takes new topic settings; they apply from the next append, roll and retention pass on. */
+    /** Updates the topic settings. They apply from the next append, roll or retention pass. */
     public void updateConfig(LogConfig config) {
         state.config(config);
     }
 
-    /** Puts off the syncs of writes that bypass the journal. After a call with false, the next ticket covers the whole log. */
+    /**
+     * Defers the syncs of writes that bypass the journal. After a call with false, the next ticket covers the whole
+     * log.
+     */
     public void deferSyncs(boolean defers) {
         state.tickets().defer(defers);
     }
 
-    /** The log directory (as in {@code log.dirs}) that holds this partition's directory. */
+    /** Returns the entry of {@code log.dirs} that holds this partition. */
     public Path logDirectory() {
-        return state.home().path();
+        return state.logDir().path();
     }
 
-    /** Whether the log directory has room for what is copied from another node. */
+    /** Returns true if the log directory has enough free space for replicated batches. */
     public boolean hasRoomForCopies(long nowMs) {
-        return state.home().hasRoom(AppendOrigin.REPLICATION, nowMs);
+        return state.logDir().hasRoom(AppendOrigin.REPLICATION, nowMs);
     }
 
-    /** Whether the log directory has room for new records, beside what it keeps for copies and coordinators. */
+    /** Returns true if the log directory has free space beyond its reserve for replication and coordinators. */
     public boolean hasRoomForProducers(long nowMs) {
-        return state.home().hasRoom(AppendOrigin.CLIENT, nowMs);
+        return state.logDir().hasRoom(AppendOrigin.CLIENT, nowMs);
     }
 
-    /** False once the log is fenced by a failure or quarantined by recovery, and after its deletion. */
+    /** Returns false after the log has failed, was found corrupt, or was deleted. */
     public boolean isOnline() {
         return state.fault() == null;
     }
 
-    /** Whether it is offline since what was promised is not in its files any more; with another copy it can be had again. */
+    /** Returns true if the log is offline because synced data is damaged or missing. A replica can restore it. */
     public boolean isCorrupt() {
         StorageException cause = state.fault();
         return cause != null && cause.kind() == StorageException.Kind.CORRUPT;
     }
 
-    /** Why {@link #isOnline} is false. */
+    /** Returns the reason why the log is offline, or empty. */
     public Optional<String> offlineReason() {
         StorageException cause = state.fault();
         return cause == null ? Optional.empty() : Optional.of(String.valueOf(cause.getMessage()));
     }
 
-    /** The first offset that may be read; never falls. */
+    /** Returns the first readable offset. It never decreases. */
     public long logStartOffset() {
         return state.logStartOffset();
     }
 
-    /** The end offset (exclusive) of what is written, to the operating system at least. Readers see no more than this. */
+    /** Returns the exclusive end offset of the written batches, synced or not. Reads end here. */
     public long logEndOffset() {
         return state.logEndOffset();
     }
 
     /** Returns the end offset that counts for acknowledgements: synced with {@code flush.messages=1}, otherwise written. */
     public long durableEndOffset() {
-        long end = state.logEndOffset(); // asked first: it may have to be found out
+        long end = state.logEndOffset(); // called first, because it may trigger recovery
         if (!state.config().flush().syncsEveryBatch()) {
             return end;
         }
-        // What lies below the log's start can no longer be lost, synced or not.
+        // Data below the log start offset cannot be lost, synced or not.
         return Math.max(state.logStartOffset(), Math.min(state.syncs().durableEndOffset(), end));
     }
 
-    /** The offset the next appended record gets: {@link #logEndOffset} plus what is staged in this turn. */
+    /** Returns the offset of the next appended record: {@link #logEndOffset} plus the staged records. */
     public long nextOffset() {
         return state.nextOffset();
     }
 
-    /** Bytes in all segments, and in the journal on their way there. */
+    /** Returns the total size of the segments. */
     public long sizeBytes() {
         return state.sizeBytes();
     }
 
     /**
-     * Checks the batches, gives them offsets and {@code leaderEpoch} in place (not for {@link AppendOrigin#REPLICATION}), and
-     * stages them. The buffer, direct or not, belongs to the log until the turn's {@link ShardLog#endTurn} returns; it is not
-     * copied.
+     * Checks the batches, gives them offsets and {@code leaderEpoch} in place (not for
+     * {@link AppendOrigin#REPLICATION}), and stages them. The buffer, direct or not, belongs to the log until the
+     * turn's {@link ShardLog#endTurn} returns; it is not copied.
      *
      * @param batches one or more whole batches, from position to limit
-     * @param terms {@link TransactionTerms#NONE} but for transaction markers and verified transactional batches
+     * @param terms {@link TransactionTerms#NONE} except for transaction markers and verified transactional batches
      * @param nowMs the host's clock, milliseconds since the epoch
      */
     public AppendResult append(
@@ -160,9 +164,9 @@ public final class PartitionLog {
     }
 
     /**
-     * As above.
+     * Appends a batch whose records were already validated.
      *
-     * @param facts of the records of the one batch, or null if they have not been read
+     * @param facts the result of that validation, or null if the records were not read
      */
     public AppendResult append(
             ByteBuffer batches,
@@ -171,17 +175,17 @@ public final class PartitionLog {
             TransactionTerms terms,
             @Nullable RecordFacts facts,
             long nowMs) {
-        state.shard().tellTime(nowMs);
+        state.shard().updateTime(nowMs);
         state.used();
         return staging.append(batches, leaderEpoch, origin, terms, facts, nowMs);
     }
 
     /**
-     * Finds the batches from the one that contains {@code offset} on.
+     * Returns batches, starting with the one that contains {@code offset}.
      *
-     * @param maxBytes of the result; at least 0
-     * @param toExclusive no batch that ends above this offset is returned (high watermark, last stable offset or log end);
-     *     capped at {@link #logEndOffset}
+     * @param maxBytes the maximum size of the result; at least 0
+     * @param toExclusive no batch that ends above this offset is returned (high watermark, last stable offset or log
+     *     end); capped at {@link #logEndOffset}
      * @param atLeastOneBatch whether the first batch is returned even if it is larger than {@code maxBytes}
      */
     public LogRead read(long offset, int maxBytes, long toExclusive, boolean atLeastOneBatch) {
@@ -196,13 +200,13 @@ public final class PartitionLog {
         }
     }
 
-    /** The first record below {@code toExclusive} whose timestamp is at least {@code timestampMs}. */
+    /** Returns the first record below {@code toExclusive} whose timestamp is at least {@code timestampMs}. */
     public Optional<TimestampedOffset> offsetForTimestamp(long timestampMs, long toExclusive) {
         long end = Math.min(toExclusive, logEndOffset());
         return state.guarded(() -> TimeSearch.firstAtOrAfter(segments(), timestampMs, logStartOffset(), end));
     }
 
-    /** The record with the greatest timestamp, the first of them (KIP-734); empty if the log holds no records. */
+    /** Returns the first record with the greatest timestamp (KIP-734), or empty if the log has no records. */
     public Optional<TimestampedOffset> maxTimestamp() {
         return state.guarded(() -> TimeSearch.latest(segments(), logStartOffset()));
     }
@@ -213,8 +217,8 @@ public final class PartitionLog {
     }
 
     /**
-     * Notes that this node leads with {@code leaderEpoch} from the log's end on; durable with the next ticket, or, if the log is not in
-     * use, with the one after its first use: until then nothing is written in it.
+     * Starts a leader epoch at the end of the log. The next ticket makes it durable. An unloaded log may defer this
+     * until its first use, because the epoch has no records before then.
      */
     public void startEpoch(int leaderEpoch) {
         StorageException cause = state.fault();
@@ -232,7 +236,7 @@ public final class PartitionLog {
         }
     }
 
-    /** The log has just been loaded. */
+    /** Applies a deferred {@link #startEpoch} after the log was loaded. */
     void onLoaded(LoadedLog loaded) {
         if (epochWhenLoaded >= 0) {
             int epoch = epochWhenLoaded;
@@ -241,37 +245,37 @@ public final class PartitionLog {
         }
     }
 
-    /** The latest leader epoch known to this log, or -1. */
+    /** Returns the latest leader epoch known to this log, or -1. */
     public int latestEpoch() {
         return epochs().latestEpoch();
     }
 
-    /** The largest epoch at most {@code leaderEpoch} and where it ends (KIP-101, KIP-279). */
+    /** Returns the largest epoch at most {@code leaderEpoch} and where it ends (KIP-101, KIP-279). */
     public EpochEnd epochEnd(int leaderEpoch) {
         return epochs().endOffsetFor(leaderEpoch, logEndOffset());
     }
 
-    /** The leader epoch that wrote {@code offset}, or -1 if the history does not reach back to it. */
+    /** Returns the leader epoch that wrote {@code offset}, or -1 if the history does not reach back to it. */
     public int epochAt(long offset) {
         return epochs().epochAt(offset);
     }
 
-    /** Does not load the log, because every fetch calls it, even at the end of the log. */
+    /** Returns the epochs without reloading an idle log, because every fetch needs them. */
     private LeaderEpochs epochs() {
         RestingLog resting = state.resting();
         return resting == null || state.fault() != null ? state.loaded().epochs() : resting.epochs();
     }
 
     /**
-     * Drops all records at and above {@code offset}; to be called for divergence by leader epoch only, never below the high
-     * watermark, and with nothing staged. A batch that contains the offset goes as a whole. Returns the new log end, which is
-     * not below the log start.
+     * Removes the batch that contains {@code offset} and all later ones. Call it only for a leader epoch divergence,
+     * never below the high watermark, and with no batches staged. Returns the new log end offset, which is at least the
+     * log start.
      */
     public long truncateTo(long offset) {
         return state.guarded(() -> cut.truncateTo(offset));
     }
 
-    /** Drops everything; the log starts and ends at {@code offset}, which is not below its start. */
+    /** Removes all records and restarts the log at {@code offset}, which must not be below the log start. */
     public void truncateFullyAndStartAt(long offset) {
         state.guarded(() -> {
             cut.truncateFullyAndStartAt(offset);
@@ -280,8 +284,7 @@ public final class PartitionLog {
     }
 
     /**
-     * Moves the log start up (DeleteRecords); ignored if it is there already. Segments below go at the next {@link
-     * #deleteOldSegments}.
+     * Raises the log start offset (DeleteRecords). The next {@link #deleteOldSegments} deletes the segments below it.
      *
      * @param offset at most the high watermark, which the caller has checked
      */
@@ -289,20 +292,17 @@ public final class PartitionLog {
         cut.advanceLogStart(offset);
     }
 
-    /** Whether a crash cannot move the log's start back. */
+    /** Returns true if a crash cannot move the log start offset back. */
     public boolean isStartDurable() {
         return !state.shard().movedStarts().containsKey(topicPartition());
     }
 
-    /**
-     * Whether {@link #deleteOldSegments} may find something. A log that is not in use is not loaded for this, nor is what a crash left of it
-     * recovered: its files are looked at from outside, once.
-     */
+    /** Returns true if {@link #deleteOldSegments} may delete something. It neither loads nor recovers the log. */
     public boolean mayHaveOldSegments(long nowMs) {
         return isOnline() && (state.inMemory() != null || nowMs >= state.idleRetentionMs());
     }
 
-    /** Forgets producers that were not heard of for too long. A log that is not in use does so when it is loaded. */
+    /** Removes producers that were idle for too long. An unloaded log does this when it is loaded. */
     public void expireProducers(long nowMs) {
         LoadedLog inMemory = state.inMemory();
         if (inMemory != null) {
@@ -313,11 +313,11 @@ public final class PartitionLog {
 
     /** Applies retention by time, by size and by log start; never touches a segment that reaches above the high watermark. */
     public int deleteOldSegments(long nowMs, long highWatermark) {
-        state.shard().tellTime(nowMs);
+        state.shard().updateTime(nowMs);
         return state.guarded(() -> cut.deleteOldSegments(nowMs, highWatermark));
     }
 
-    /** Whether the log holds more than the fields that it needs to be found. */
+    /** Returns true if the log is loaded. */
     public boolean isInMemory() {
         return state.inMemory() != null;
     }
@@ -327,26 +327,25 @@ public final class PartitionLog {
         return state.cleaning().mayBeDirty(nowMs);
     }
 
-    /** The share of the log that is not compacted yet, 0 to 1; empty if the topic's settings ask for no pass now. Looks at no record. */
+    /** Returns the uncompacted fraction of the log, or empty if no compaction is due. Reads no records. */
     public OptionalDouble dirtyRatio(long highWatermark, long nowMs) {
         return state.guarded(() -> state.cleaning().dirtyRatio(highWatermark, nowMs));
     }
 
     /**
-     * A pass of compaction, if the topic's settings ask for one now. The log remembers the claim that comes with it until it voids it
-     * or gives out another.
+     * Returns a compaction plan if one is due. Its claim is valid until the log revokes it or issues another.
      *
-     * @param highWatermark nothing above it is cleaned
+     * @param highWatermark the upper bound for compaction
      */
     public Optional<ClaimedPlan> claimForCleaning(long highWatermark, long nowMs) {
         return state.guarded(() -> state.cleaning().claim(highWatermark, nowMs));
     }
 
     /**
-     * Puts one cleaned segment into the place of those it stands for. To be called for each in the order of offsets, and no more after a
-     * false: a tombstone may go only where what it deletes has gone before.
+     * Swaps in one cleaned segment. Call it in offset order and stop after a false, because a tombstone may be dropped
+     * only after the records that it deletes.
      *
-     * @return false if the log has changed since the claim was given: nothing is changed then, and the claim is void
+     * @return false if the log has changed since the claim; nothing is swapped, and the claim is revoked
      */
     public boolean takeIn(CleaningClaim claim, Replacement cleaned) {
         try {
@@ -362,12 +361,12 @@ public final class PartitionLog {
         return state.cleaning().cleanedTo(claim, endOffset);
     }
 
-    /** The end (exclusive) of what compaction has done with; 0 if it was never here. */
+    /** Returns the exclusive end offset of the compacted part, or 0 if the log was never compacted. */
     public long cleanedEndOffset() {
         return state.cleaning().cleanedEndOffset();
     }
 
-    /** All below is on enough replicas: transactions that ended there are settled, and no longer remembered one by one. */
+    /** Stops tracking the transactions whose markers are below the high watermark. */
     public void onHighWatermark(long highWatermark) {
         LoadedLog inMemory = state.inMemory();
         if (inMemory != null) {
@@ -375,23 +374,23 @@ public final class PartitionLog {
         }
     }
 
-    /** The end of what a read_committed reader may see: the first offset of the oldest open transaction, or the high watermark. */
+    /** Returns the limit for read_committed: the first offset of the oldest open transaction, or the high watermark. */
     public long lastStableOffset(long highWatermark) {
         if (state.resting() != null) {
-            return highWatermark; // it has no transaction that is undecided
+            return highWatermark; // an unloaded log has no open transaction
         }
-        LoadedLog inMemory = state.inMemory(); // an offline log goes on to know it
+        LoadedLog inMemory = state.inMemory(); // still available if the log is offline
         ProducerStates producers = (inMemory != null ? inMemory : state.loaded()).producers();
         producers.onHighWatermark(highWatermark);
         return producers.lastStableOffset(highWatermark);
     }
 
-    /** The aborted transactions that touch {@code [fromInclusive, toExclusive)}, by first offset: for a fetch at read_committed. */
+    /** Returns the aborted transactions that overlap {@code [fromInclusive, toExclusive)}, by first offset. */
     public List<AbortedTransaction> abortedTransactions(long fromInclusive, long toExclusive) {
         return state.guarded(() -> segments().aborted(fromInclusive, toExclusive));
     }
 
-    /** The producers of this log, for DescribeProducers and for verification (KIP-890). Owned by the log: not to be appended to. */
+    /** Returns the producer state, for DescribeProducers and verification (KIP-890). Callers must not append to it. */
     public ProducerStates producers() {
         return state.loaded().producers();
     }
@@ -399,7 +398,7 @@ public final class PartitionLog {
     /**
      * Creates the files of a new log.
      *
-     * @param aside where to make them first, if a log of that name was deleted a moment ago
+     * @param aside a temporary path, needed if a log of this name was just deleted
      */
     void create(@Nullable Path aside) {
         if (aside != null) {
@@ -410,10 +409,10 @@ public final class PartitionLog {
         }
         state.beginEmpty();
         state.syncs().created();
-        state.home().addPartitions(1);
+        state.logDir().addPartitions(1);
     }
 
-    /** Takes the log's name away; what it holds open stays open for its readers. */
+    /** Renames the log's directory for deletion. Active readers keep their open files. */
     void delete(Path target) {
         staging.clear();
         leave();
@@ -421,29 +420,30 @@ public final class PartitionLog {
         state.files().moveTo(target, state::retire);
     }
 
-    /** Nothing in the log's directory matters any more. */
+    /** Detaches the log from its shard and its log directory. */
     private void leave() {
-        state.cleaning().voidClaim();
+        state.cleaning().revokeClaim();
         state.tickets().unsynced().clear();
         ShardState shard = state.shard();
         shard.staged().remove(this);
         shard.unsynced().remove(this);
         shard.journaled().remove(this);
         state.forgetRecovery();
-        state.home().journal().forget(this);
+        state.logDir().journal().forget(this);
         state.unload();
-        state.home().addPartitions(-1);
+        state.logDir().addPartitions(-1);
     }
 
     /**
-     * The log goes on in another log directory. Blocks for a few renames and directory syncs; nothing may be staged, nor be in a ticket. Its old name is
-     * gone, on disk, before it has the new one: so no start finds two, of which one is old.
+     * Switches to a complete copy in another log directory. Blocks for a few renames and directory syncs. The log must
+     * have no staged batches and be in no ticket. The original is durably renamed first, so startup never finds two
+     * logs.
      *
-     * @param copy has all of the log, on disk
-     * @param aside what becomes of the old directory
-     * @throws StorageException if the log is offline now
+     * @param copy the complete and durable copy
+     * @param aside the new name of the old directory
+     * @throws StorageException if the switch failed; the log is then offline
      */
-    void moveTo(LogDirectory home, Path copy, Path aside) {
+    void moveTo(LogDirectory logDir, Path copy, Path aside) {
         LogState old = state;
         LoadedLog loaded = old.loaded();
         var known = new LogCheckpoint(
@@ -451,29 +451,29 @@ public final class PartitionLog {
                 old.logEndOffset(),
                 old.logEndOffset(),
                 old.sizeBytes(),
-                home.journal().lastSequence(),
+                logDir.journal().lastSequence(),
                 old.cleaning().cleanedEndOffset(),
                 loaded.producers().forgottenUpTo(),
                 List.of());
         Disk disk = old.shard().bench().disk();
         try {
             old.files().moveTo(aside, old::retire);
-            disk.syncDirectory(old.home().path());
+            disk.syncDirectory(old.logDir().path());
         } catch (StorageException e) {
-            old.fail(e); // the next start finds the log here or there
+            old.fail(e); // the next start finds either the original or the copy
             throw e;
         }
         leave();
-        state = new LogState(this, old.shard(), home, topicPartition(), topicId(), old.config(), known);
+        state = new LogState(this, old.shard(), logDir, topicPartition(), topicId(), old.config(), known);
         staging = new Staging(state);
         cut = new LogCut(state, staging);
-        home.addPartitions(1);
+        logDir.addPartitions(1);
         state.syncs().truncationNoted();
         state.syncs().checkpointedAt(known.recoveryPoint());
         state.shard().needCheckpoint(topicPartition());
         try {
             disk.rename(copy, state.files().directory());
-            disk.syncDirectory(home.path());
+            disk.syncDirectory(logDir.path());
             state.takeOver(loaded);
         } catch (StorageException e) {
             state.fail(e);
@@ -482,34 +482,32 @@ public final class PartitionLog {
     }
 
     /**
-     * A crash left the log as it is; it is looked at when it is first used.
+     * Defers crash recovery until the log is first used.
      *
-     * @param entries the journal's, in their order
+     * @param entries the log's journal entries, in order
      */
     void recoverLater(List<JournalEntry> entries) {
         state.recoverLater(new CrashRecovery(state, staging, entries));
     }
 
-    /** Why the log is offline; null while it is online. */
+    /** Returns the failure that took the log offline, or null. */
     @Nullable
     StorageException fault() {
         return state.fault();
     }
 
-    LogDirectory home() {
-        return state.home();
+    LogDirectory logDir() {
+        return state.logDir();
     }
 
     LogTickets tickets() {
         return state.tickets();
     }
 
-    /** For the other parts of the shard. */
     LogState state() {
         return state;
     }
 
-    /** For the end of the turn. */
     Staging staging() {
         return staging;
     }

@@ -7,16 +7,12 @@ import io.tailrace.log.producer.TransactionTerms;
 import io.tailrace.protocol.record.RecordBatchView;
 import org.jspecify.annotations.Nullable;
 
-/** Asks what the log knows of its producers about the batches of an append. */
+/** Checks the batches of an append against the log's producer state. */
 final class ProducerCheck {
 
     private ProducerCheck() {}
 
-    /**
-     * Checks each batch.
-     *
-     * @return why nothing is to be appended, or null
-     */
+    /** Returns the result for a duplicate or rejected batch, or null if all batches may be appended. */
     static @Nullable AppendResult of(
             ProducerStates producers,
             RecordBatchView batches,

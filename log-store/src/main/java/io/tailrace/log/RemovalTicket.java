@@ -24,18 +24,19 @@ public final class RemovalTicket {
         this.paths = List.copyOf(paths);
     }
 
-    /** Nothing is due. */
+    /** Returns true if there is nothing to delete. */
     public boolean isEmpty() {
         return paths.isEmpty();
     }
 
     /**
-     * Blocks until they are gone. Any thread; one ticket of a shard at a time, so that a directory goes after its files.
+     * Deletes the files, blocking the caller. Run a shard's tickets one at a time, on any thread, so that a directory
+     * is deleted after its files.
      *
-     * @param goesOn asked again and again; false leaves the rest to the next start
-     * @throws StorageException if one could not be deleted; the ones after it are left, too, and the next start tries again
+     * @param keepGoing polled between steps; false leaves the remaining files to the next start
+     * @throws StorageException if a deletion failed; the next start retries the remaining files
      */
-    public void remove(BooleanSupplier goesOn) {
-        new PiecewiseDeletion(disk).delete(paths, goesOn);
+    public void remove(BooleanSupplier keepGoing) {
+        new PiecewiseDeletion(disk).delete(paths, keepGoing);
     }
 }

@@ -11,7 +11,7 @@ import java.util.PriorityQueue;
  */
 final class Removals {
 
-    /** @param order in which they came, so that a directory goes after its files */
+    /** @param order the insertion order, so that a directory is deleted after its files */
     private record Removal(Path path, long dueMs, long order) {}
 
     private final PriorityQueue<Removal> waiting =
@@ -22,7 +22,7 @@ final class Removals {
         waiting.add(new Removal(path, dueMs, added++));
     }
 
-    /** The first to go. */
+    /** Removes and returns the path that is due first. */
     Path take() {
         return waiting.remove().path();
     }

@@ -11,12 +11,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Drops the segments of a log that its topic no longer keeps; {@link RetentionPolicy} chooses. */
+/** Deletes the segments of a log that {@link RetentionPolicy} selects. */
 final class RetentionPass {
 
     private RetentionPass() {}
 
-    /** @return how many were dropped */
+    /** Returns the number of deleted segments. */
     static int run(LogState log, long highWatermark, long nowMs) {
         Segments segments = log.loaded().segments();
         List<RetainedSegment> retained = new ArrayList<>();
@@ -27,7 +27,7 @@ final class RetentionPass {
         }
         int count = RetentionPolicy.deletable(
                 retained, log.config().retention(), log.logStartOffset(), highWatermark, nowMs);
-        if (count == retained.size()) { // the active one, too: it makes room for an empty one
+        if (count == retained.size()) { // the active segment has expired too, so replace it with an empty one
             segments.roll(segments.endOffset(), nowMs);
         }
         segments.dropOldest(count);

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The logs of all partitions that one thread (a shard) owns. Every method is called from that thread.
  *
- * <p>Appends are grouped into turns. However many appends a turn has, it costs one system call per partition and one sync:
+ * <p>Appends are grouped into turns. However many appends a turn has, it costs one system call per partition and one
+ * sync:
  *
  * <pre>{@code
  * AppendResult r = shard.partition(tp).append(batches, epoch, origin, terms, now);  // any number: staged
@@ -39,28 +40,29 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>An append counts when {@code durableEndOffset() >= result.endOffset()}, not before.
+ * <p>An append may be acknowledged when {@code durableEndOffset() >= result.endOffset()}, not before.
  *
- * <p>A write or sync that fails puts its whole log directory offline, and it is never tried again: after a failed sync the
- * kernel may drop the pages and call the next one a success (fsyncgate). A full disk is no such failure.
+ * <p>A write or sync that fails puts its whole log directory offline, and it is never tried again: after a failed sync
+ * the kernel may drop the pages and call the next one a success (fsyncgate). A full disk is no such failure.
  */
 public final class ShardLog implements AutoCloseable {
 
-    /** A few unlinks of up to a gigabyte each; more would hold the shard up. */
+    /** Limits a ticket to a few deletions of up to a gigabyte each. */
     private static final int REMOVALS_PER_TICKET = 8;
 
-    /** A request may load so many before {@link #makeRoom} looks. */
-    private static final int LOGS_AT_ONCE = 1_000;
+    /** The number of logs that a request may load between two checks of {@link #makeRoom}. */
+    private static final int LOGS_PER_MEMORY_CHECK = 1_000;
 
     private final Disk disk;
     private final ShardState state;
-    private final List<LogDirectory> homes;
+    private final List<LogDirectory> logDirs;
     private final Map<TopicPartition, PartitionLog> logs = new LinkedHashMap<>();
     private final List<LogFailure> openFailures = new ArrayList<>();
-    // Deleted while the ticket wrote something of them, which may be in the directory of a new one of that name.
+    // Partitions deleted while the ticket was writing their files. Those files may end up in a new log of the same
+    // name.
     private final Set<TopicPartition> strays = new LinkedHashSet<>(0);
-    private final SyncTicket nothing;
-    private @Nullable SyncTicket out;
+    private final SyncTicket emptyTicket;
+    private @Nullable SyncTicket inFlight;
     private @Nullable SyncTicket background;
     private final LogMoves moves;
     private final CheckpointWriter checkpoints;
@@ -69,20 +71,20 @@ public final class ShardLog implements AutoCloseable {
     private ShardLog(LogDirectories directories, ShardLogConfig config, long nowMs) {
         this.disk = directories.disk();
         this.state = new ShardState(directories, config, nowMs);
-        this.nothing = new SyncTicket(disk);
-        this.homes = directories.listings().stream()
+        this.emptyTicket = new SyncTicket(disk);
+        this.logDirs = directories.listings().stream()
                 .map(listing -> new LogDirectory(disk, listing, config, directories.firstSequence()))
                 .toList();
-        this.moves = new LogMoves(state, homes, logs);
-        this.checkpoints = new CheckpointWriter(state, homes, logs);
+        this.moves = new LogMoves(state, logDirs, logs);
+        this.checkpoints = new CheckpointWriter(state, logDirs, logs);
         this.checkpointAtMs = nowMs + config.checkpointIntervalMs();
     }
 
     /**
-     * Opens all partitions of the shard. What a crash left of one is looked at when it is first used, or by {@link #recoverNext}.
+     * Opens all partitions of the shard. After a crash, each log is recovered on first use or by {@link #recoverNext}.
      *
-     * @param owns which of the partitions found in the directories belong to this shard
-     * @param defaults for partitions found, until {@link PartitionLog#updateConfig}
+     * @param owns selects the partitions that belong to this shard
+     * @param defaults the configuration of existing logs until {@link PartitionLog#updateConfig} is called
      */
     public static ShardLog open(
             LogDirectories directories,
@@ -92,21 +94,22 @@ public final class ShardLog implements AutoCloseable {
             long nowMs) {
         ShardLog shard = new ShardLog(directories, config, nowMs);
         ShardOpening opening = new ShardOpening(shard.state, defaults, owns);
-        for (int i = 0; i < shard.homes.size(); i++) {
+        for (int i = 0; i < shard.logDirs.size(); i++) {
             LogDirectories.Listing listing = directories.listings().get(i);
-            LogDirectory home = shard.homes.get(i);
+            LogDirectory logDir = shard.logDirs.get(i);
             StorageException fault = listing.fault();
             if (fault != null) {
-                home.fail(fault);
+                logDir.fail(fault);
                 continue;
             }
-            opening.open(listing, home, shard.logs, shard.openFailures);
+            opening.open(listing, logDir, shard.logs, shard.openFailures);
             listing.missing().stream().filter(owns).forEach(shard.checkpoints::deleted);
             if (config.shard() == 0) {
                 listing.deleted()
-                        .forEach(name -> LogFiles.retire(shard.disk, home.path().resolve(name), path -> shard.state
-                                .removals()
-                                .add(path, nowMs)));
+                        .forEach(name ->
+                                LogFiles.retire(shard.disk, logDir.path().resolve(name), path -> shard.state
+                                        .removals()
+                                        .add(path, nowMs)));
             }
         }
         shard.moves.resume(directories.listings(), owns);
@@ -114,10 +117,10 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Recovers the next of the logs that a journal from before a crash is kept for; they need not be used for that. To be called, as long
-     * as it returns true, from a shard that has nothing better to do: each call loads one log at most.
+     * Recovers the next log that has entries in an old journal. An idle shard should call this until it returns false.
+     * Each call loads at most one log.
      *
-     * @param failed receives a log that cannot be recovered; it is offline, all others serve
+     * @param failed receives a log that cannot be recovered; only that log goes offline
      */
     public boolean recoverNext(Consumer<LogFailure> failed) {
         PartitionLog log = state.unrecovered().poll();
@@ -126,27 +129,27 @@ public final class ShardLog implements AutoCloseable {
         }
         StorageException fault = log == null ? null : log.fault();
         if (log != null && fault != null) {
-            log.home().journal().abandon(log);
-            if (fault.kind() != Kind.NOT_FOUND) { // deleted
+            log.logDir().journal().abandon(log);
+            if (fault.kind() != Kind.NOT_FOUND) { // NOT_FOUND means that the log was deleted
                 failed.accept(new LogFailure(log.topicPartition(), fault));
             }
         }
         return !state.unrecovered().isEmpty();
     }
 
-    /** The logs that were found to be unusable by the start itself; they are offline, all others serve. */
+    /** Returns the logs that went offline during {@link #open}. */
     public List<LogFailure> openFailures() {
         return Collections.unmodifiableList(openFailures);
     }
 
     /**
-     * Creates an empty log, or returns the one there is if it has the same topic id.
+     * Creates an empty log, or returns the existing one if it has the same topic id.
      *
-     * @throws IllegalStateException if a log of another topic id is there: delete that first
+     * @throws IllegalStateException if a log of another topic id exists; delete it first
      * @throws StorageException if the directory cannot be written
      */
     public PartitionLog create(TopicPartition partition, Uuid topicId, LogConfig config, long nowMs) {
-        state.tellTime(nowMs);
+        state.updateTime(nowMs);
         PartitionLog known = logs.get(partition);
         if (known != null) {
             if (!known.topicId().equals(topicId)) {
@@ -156,11 +159,11 @@ public final class ShardLog implements AutoCloseable {
             known.updateConfig(config);
             return known;
         }
-        LogDirectory home = moves.homeOfNew(partition);
-        // What the journal has of that topic id is of a log that was here before, and is deleted.
-        LogCheckpoint empty = LogCheckpoint.empty(home.journal().lastSequence());
-        PartitionLog log = new PartitionLog(state, home, partition, topicId, config, empty);
-        log.create(checkpoints.maySpeakOfDeleted(partition) ? aside(log) : null);
+        LogDirectory logDir = moves.logDirForNewLog(partition);
+        // Existing journal entries with this topic id belong to a deleted log.
+        LogCheckpoint empty = LogCheckpoint.empty(logDir.journal().lastSequence());
+        PartitionLog log = new PartitionLog(state, logDir, partition, topicId, config, empty);
+        log.create(checkpoints.mayListDeleted(partition) ? aside(log) : null);
         logs.put(partition, log);
         state.needCheckpoint(partition);
         return log;
@@ -175,23 +178,23 @@ public final class ShardLog implements AutoCloseable {
         return state.producers();
     }
 
-    /** Logs on their way from one log directory to another. */
+    /** Returns the moves of logs between log directories. */
     public LogMoves moves() {
         return moves;
     }
 
-    /** A view of all partitions, offline ones too. */
+    /** Returns a view of all logs, including offline ones. */
     public Collection<PartitionLog> partitions() {
         return Collections.unmodifiableCollection(logs.values());
     }
 
-    /** Takes the log away at once and its files in small steps, by {@link #removals}. Readers keep what they hold. */
+    /** Removes the log at once, and schedules its files for {@link #removals}. Active readers keep their open files. */
     public void delete(TopicPartition partition) {
         moves.cancel(partition);
         PartitionLog log = logs.remove(partition);
         if (log != null) {
-            SyncTicket ticket = out;
-            if (ticket != null && !ticket.callOffWrites(log.state().files().directory())) {
+            SyncTicket ticket = inFlight;
+            if (ticket != null && !ticket.cancelWrites(log.state().files().directory())) {
                 strays.add(partition);
             }
             log.delete(aside(log));
@@ -199,13 +202,13 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
-    /** A name that no directory had before, and that marks one to be removed. */
+    /** Returns a unique path that marks the log's directory for deletion. */
     private Path aside(PartitionLog log) {
         return LogMoves.aside(log.topicPartition(), log.logDirectory(), state);
     }
 
     /**
-     * Writes what was staged, and hands out the next ticket if the last one has come back.
+     * Writes the staged batches, and returns the next sync ticket unless one is in flight.
      *
      * @param nowMs the host's clock, milliseconds since the epoch
      */
@@ -214,13 +217,13 @@ public final class ShardLog implements AutoCloseable {
     }
 
     private TurnEnd endTurn(long nowMs, boolean all) {
-        state.tellTime(nowMs);
+        state.updateTime(nowMs);
         List<LogFailure> failures = writeStaged(nowMs);
-        if (out == null) {
+        if (inFlight == null) {
             moves.finish(failures);
         }
-        if (out != null || (state.unsynced().isEmpty() && state.journaled().isEmpty() && !checkpoints.isDue())) {
-            return new TurnEnd(nothing, failures);
+        if (inFlight != null || (state.unsynced().isEmpty() && state.journaled().isEmpty() && !checkpoints.isDue())) {
+            return new TurnEnd(emptyTicket, failures);
         }
         SyncTicket ticket = new SyncTicket(disk);
         for (PartitionLog log : List.copyOf(state.unsynced())) {
@@ -238,51 +241,55 @@ public final class ShardLog implements AutoCloseable {
             log.tickets().collectJournaled(ticket);
         }
         state.journaled().clear();
-        for (LogDirectory home : homes) {
-            List<SharedFile> written = home.journal().drain();
+        for (LogDirectory logDir : logDirs) {
+            List<SharedFile> written = logDir.journal().drain();
             if (!written.isEmpty()) {
-                ticket.files(home).addAll(written);
+                ticket.files(logDir).addAll(written);
             }
         }
         if (checkpoints.isDue()) {
             checkpoints.addTo(ticket);
         }
         if (!ticket.isEmpty()) {
-            out = ticket;
+            inFlight = ticket;
         }
         return new TurnEnd(ticket, failures);
     }
 
-    /** Whether the ticket has reached the limit of open files. The limit applies only if no append waits for the ticket. */
+    /**
+     * Returns true if the ticket has reached the limit of open files. The limit applies only if no append waits for the
+     * ticket.
+     */
     private boolean isFull(SyncTicket ticket) {
         return ticket.fileCount() >= state.config().maxOpenFiles();
     }
 
     private List<LogFailure> writeStaged(long nowMs) {
         List<LogFailure> failures = new ArrayList<>(0);
-        Staging.writeAll(state.staged(), homes, failures, nowMs);
+        Staging.writeAll(state.staged(), logDirs, failures, nowMs);
         state.staged().clear();
         return failures;
     }
 
     /**
-     * Work for a second sync thread that no append waits for: it makes the journal's files, frees them by syncing
-     * segments, and {@linkplain WriteBack writes unsynced logs back}. Call it after {@link #endTurn}, and report its outcome like that of any ticket. One is out at a time.
+     * Returns work for a second sync thread, which no append waits for. It creates the journal files, frees them by
+     * syncing segments, and {@linkplain WriteBack writes back unsynced logs}. Call it after {@link #endTurn}, and
+     * report its outcome like that of any ticket. At most one is in flight.
      */
     public SyncTicket backgroundTicket() {
         if (background != null) {
-            return nothing;
+            return emptyTicket;
         }
         SyncTicket ticket = new SyncTicket(disk);
-        for (LogDirectory home : homes) {
-            if (home.fault() == null) {
-                Journal<PartitionLog> journal = home.journal();
+        for (LogDirectory logDir : logDirs) {
+            if (logDir.fault() == null) {
+                Journal<PartitionLog> journal = logDir.journal();
                 if (journal.claimPreparation()) {
-                    ticket.work(home, journal.preparation(), journal::prepared);
+                    ticket.work(logDir, journal.preparation(), journal::prepared);
                 }
                 for (PartitionLog log : journal.awaited(state.nowMs())) {
                     if (isFull(ticket)) {
-                        break; // the others come with the next one
+                        break; // the next ticket takes the remaining logs
                     }
                     collectInBackground(log, ticket);
                 }
@@ -297,7 +304,7 @@ public final class ShardLog implements AutoCloseable {
 
     private static void collectInBackground(PartitionLog log, SyncTicket ticket) {
         if (!log.isOnline()) {
-            log.home().journal().abandon(log);
+            log.logDir().journal().abandon(log);
             return;
         }
         try {
@@ -307,7 +314,7 @@ public final class ShardLog implements AutoCloseable {
         }
     }
 
-    /** What the ticket promised is on disk. */
+    /** Handles a successful sync, and advances the durable end of the ticket's logs. */
     public void onSynced(SyncTicket ticket) {
         boolean isBackground = finish(ticket);
         ticket.promises().forEach(promise -> promise.log().tickets().synced(promise));
@@ -324,8 +331,8 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Fences the logs of each log directory that the ticket could not sync: what they wrote since the last one may or may not
-     * be on disk. Those of other directories are synced.
+     * Handles a failed sync. The logs of each failed directory go offline, because their recent writes may be lost.
+     * Logs of other directories count as synced.
      *
      * @return all logs that went offline
      */
@@ -335,41 +342,45 @@ public final class ShardLog implements AutoCloseable {
         }
         ticket.failed().forEach(LogDirectory::fail);
         if (ticket.failed().isEmpty()) {
-            homes.forEach(home -> home.fail(cause)); // the sync thread itself failed: nothing is known
+            logDirs.forEach(logDir ->
+                    logDir.fail(cause)); // the sync thread itself failed, so no directory is known to be synced
         }
         List<LogFailure> failures = new ArrayList<>();
         for (PartitionLog log : logs.values()) {
-            StorageException fault = log.home().fault();
+            StorageException fault = log.logDir().fault();
             if (fault != null) {
                 failures.add(new LogFailure(log.topicPartition(), fault));
             }
         }
         for (SyncTicket.Promise promise : ticket.promises()) {
-            if (promise.log().home().fault() == null) {
+            if (promise.log().logDir().fault() == null) {
                 promise.log().tickets().synced(promise);
             }
         }
         return failures;
     }
 
-    @SuppressWarnings("ReferenceEquality") // a ticket is itself
+    @SuppressWarnings("ReferenceEquality") // tickets are compared by identity
     private boolean finish(SyncTicket ticket) {
         boolean isBackground = ticket == background;
         if (isBackground) {
             background = null;
             ticket.promises().forEach(promise -> promise.log().tickets().backgroundDone());
-        } else if (ticket == out) {
-            out = null;
+        } else if (ticket == inFlight) {
+            inFlight = null;
             ticket.promises().forEach(promise -> promise.log().state().syncs().ticketDone());
             removeStrays();
         } else {
-            throw new IllegalStateException("this ticket is not out");
+            throw new IllegalStateException("the ticket is not in flight");
         }
         ticket.release();
         return isBackground;
     }
 
-    /** A log that was created while the ticket was out has none of these files of its own: they come with tickets. */
+    /**
+     * Deletes files that the ticket wrote for a deleted log into its successor's directory. The new log has no such
+     * files yet, because only tickets write them.
+     */
     private void removeStrays() {
         for (TopicPartition partition : strays) {
             PartitionLog log = logs.get(partition);
@@ -390,8 +401,8 @@ public final class ShardLog implements AutoCloseable {
      * @param rested receives each unloaded log
      */
     public void restIdle(long nowMs, Consumer<PartitionLog> rested) {
-        state.tellTime(nowMs);
-        state.inMemory().look(nowMs, logs.size(), log -> {
+        state.updateTime(nowMs);
+        state.inMemory().sweep(nowMs, logs.size(), log -> {
             boolean rests = log.rest();
             if (rests) {
                 rested.accept(log.log());
@@ -401,33 +412,36 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Has logs leave the memory now and then while a request goes through partitions, as each may load a log: there may be ten thousands of them.
+     * Periodically unloads logs while a request iterates over partitions, because it may load tens of thousands.
      *
-     * @param place of the next partition in the request
+     * @param place the index of the next partition in the request
      */
     public void makeRoom(int place) {
-        if (place % LOGS_AT_ONCE == LOGS_AT_ONCE - 1 && isCrowded()) {
+        if (place % LOGS_PER_MEMORY_CHECK == LOGS_PER_MEMORY_CHECK - 1 && isCrowded()) {
             restIdle(state.nowMs(), rested -> {});
         }
     }
 
-    /** Whether logs should get the chance to leave the memory, by {@link #restIdle}, before more are used. */
+    /** Returns true if {@link #restIdle} should run before more logs are loaded. */
     public boolean isCrowded() {
         return state.inMemory().isCrowded(logs.size());
     }
 
-    /** Makes a checkpoint part of the next ticket when it is due. To be called about every second. */
+    /** Runs periodic housekeeping, and requests a checkpoint when one is due. Call it about once a second. */
     public void tick(long nowMs) {
-        state.tellTime(nowMs);
-        state.rooms().look();
-        homes.forEach(LogDirectory::setAsideOldJournals);
+        state.updateTime(nowMs);
+        state.rooms().sweep();
+        logDirs.forEach(LogDirectory::setAsideOldJournals);
         if (nowMs >= checkpointAtMs) {
             checkpointAtMs = nowMs + state.config().checkpointIntervalMs();
             checkpoints.requestIfOutdated();
         }
     }
 
-    /** Some files of deleted partitions and segments whose delay is over; empty when there are none. For another thread to remove. */
+    /**
+     * Returns a few obsolete files whose deletion delay has passed, for another thread to delete. The ticket may be
+     * empty.
+     */
     public RemovalTicket removals(long nowMs) {
         List<Path> due = new ArrayList<>(0);
         while (due.size() < REMOVALS_PER_TICKET && state.removals().hasDue(nowMs)) {
@@ -437,25 +451,25 @@ public final class ShardLog implements AutoCloseable {
     }
 
     /**
-     * Ends the turn, syncs everything and writes what lets the next start read nothing. Blocking; no ticket may be out. If a
-     * device fails on the way, its directory is left as after a crash.
+     * Ends the turn, syncs all logs and writes a clean checkpoint, so that the next start needs no recovery. It blocks,
+     * and no ticket may be in flight. A directory that fails meanwhile is recovered at the next start.
      */
     @Override
     public void close() {
         close(SyncTicket.Spread.NONE);
     }
 
-    /** As {@link #close()}, with help. */
+    /** Like {@link #close()}, but runs the syncs through {@code spread}. */
     public void close(SyncTicket.Spread spread) {
-        if (out != null || background != null) {
-            throw new IllegalStateException("a ticket is out");
+        if (inFlight != null || background != null) {
+            throw new IllegalStateException("a ticket is in flight");
         }
         long nowMs = state.nowMs();
         writeStaged(nowMs);
         while (recoverNext(failure -> {})) {
-            // an old journal is not to be needed after a clean stop
+            // no log may need an old journal after a clean shutdown
         }
-        homes.forEach(home -> state.unsynced().addAll(home.journal().covered()));
+        logDirs.forEach(logDir -> state.unsynced().addAll(logDir.journal().covered()));
         for (PartitionLog log : logs.values()) {
             try {
                 log.tickets().prepareClose();
@@ -473,22 +487,23 @@ public final class ShardLog implements AutoCloseable {
             }
             ticket = endTurn(nowMs, true).ticket();
         }
-        homes.forEach(this::closeHome);
+        logDirs.forEach(this::closeLogDir);
         state.bench().files().closeAll();
     }
 
-    private void closeHome(LogDirectory home) {
-        boolean allSound =
-                logs.values().stream().filter(log -> log.home().equals(home)).allMatch(PartitionLog::isOnline);
-        if (home.fault() != null || !allSound) {
-            home.journal().close(false);
+    private void closeLogDir(LogDirectory logDir) {
+        boolean allSound = logs.values().stream()
+                .filter(log -> log.logDir().equals(logDir))
+                .allMatch(PartitionLog::isOnline);
+        if (logDir.fault() != null || !allSound) {
+            logDir.journal().close(false);
             return;
         }
         try {
-            checkpoints.writeClean(home);
-            home.journal().close(true);
+            checkpoints.writeClean(logDir);
+            logDir.journal().close(true);
         } catch (StorageException e) {
-            home.fail(e); // no marker: the next start recovers
+            logDir.fail(e); // without the marker, the next start runs recovery
         }
     }
 }

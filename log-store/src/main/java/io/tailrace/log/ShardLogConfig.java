@@ -6,16 +6,16 @@ import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.segment.FileRoom;
 
 /**
- * What a shard's logs have in common.
+ * Settings shared by all logs of a shard.
  *
- * @param shard index of this shard in the node, from 0; names its files in each log directory
- * @param maxOpenFiles segment and index files kept open between uses; the least recently used ones are closed beyond it
- * @param maxLogsInMemory for so many logs there is memory; fewer are there if others rest
- * @param minFreeBytes with less usable space than this in a log directory, producers are rejected retriably and fetches go on
- * @param checkpointIntervalMs how often the recovery points are written; bounds what a start after a crash has to read
- * @param producers how producers are remembered
- * @param journal which appends go through the journal
- * @param room how much longer than their logs files are made
+ * @param shard the zero-based index of the shard, used in its file names
+ * @param maxOpenFiles the size of the LRU cache of open segment and index files
+ * @param maxLogsInMemory the maximum number of loaded logs; unloaded logs reduce it
+ * @param minFreeBytes with less free space in a log directory, producers get a retriable error; fetches continue
+ * @param checkpointIntervalMs how often recovery points are written, which bounds the work of crash recovery
+ * @param producers the limits of the producer state
+ * @param journal selects the appends that go through the journal
+ * @param room the preallocation of active segments
  */
 public record ShardLogConfig(
         int shard,
@@ -38,7 +38,7 @@ public record ShardLogConfig(
         }
     }
 
-    /** With the journal and the room in files as they are by default. */
+    /** Uses the default journal policy and preallocation. */
     public ShardLogConfig(
             int shard,
             int maxOpenFiles,

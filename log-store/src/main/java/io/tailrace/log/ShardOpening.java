@@ -21,8 +21,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Brings a shard's partitions back at a start. After a clean stop the checkpoint is believed and no partition is touched; after
- * a crash only the names of their owners are read: what is in them is looked at when they are used ({@link CrashRecovery}).
+ * Opens a shard's partitions at startup. After a clean shutdown it trusts the checkpoint and reads no partition. After
+ * a crash it reads only topic ids and truncation notes, and defers the rest to {@link CrashRecovery}.
  */
 final class ShardOpening {
 
@@ -42,14 +42,14 @@ final class ShardOpening {
 
     void open(
             LogDirectories.Listing listing,
-            LogDirectory home,
+            LogDirectory logDir,
             Map<TopicPartition, PartitionLog> logs,
             List<LogFailure> failures) {
         for (LogDirectories.Found found : listing.partitions()) {
             if (!owns.test(found.partition())) {
                 continue;
             }
-            PartitionLog log = open(found, home, listing);
+            PartitionLog log = open(found, logDir, listing);
             if (log.topicId().equals(Uuid.ZERO_UUID) && log.isOnline() && setAside(log)) {
                 continue;
             }
@@ -59,11 +59,11 @@ final class ShardOpening {
                         found.partition(),
                         new StorageException(
                                 Kind.CORRUPT,
-                                found.partition() + " is in " + other.logDirectory() + " and in " + home.path()
-                                        + "; the latter is left alone")));
+                                found.partition() + " is in " + other.logDirectory() + " and in " + logDir.path()
+                                        + "; ignoring the latter")));
                 continue;
             }
-            home.addPartitions(1);
+            logDir.addPartitions(1);
             StorageException fault = log.fault();
             if (fault != null) {
                 failures.add(new LogFailure(found.partition(), fault));
@@ -71,21 +71,21 @@ final class ShardOpening {
         }
     }
 
-    private PartitionLog open(LogDirectories.Found found, LogDirectory home, LogDirectories.Listing listing) {
+    private PartitionLog open(LogDirectories.Found found, LogDirectory logDir, LogDirectories.Listing listing) {
         ShardCheckpoint.Entry entry = found.entry();
         if (entry != null && found.isClean()) {
-            var known = entry.log().withJournalFloor(firstSequence - 1); // nothing in older journals concerns it
-            PartitionLog log = new PartitionLog(state, home, found.partition(), entry.topicId(), defaults, known);
+            var known = entry.log().withJournalFloor(firstSequence - 1); // ignore all entries of older journals
+            PartitionLog log = new PartitionLog(state, logDir, found.partition(), entry.topicId(), defaults, known);
             log.state().syncs().checkpointedAt(entry.log().recoveryPoint());
             return log;
         }
         state.requestCheckpoint(); // it records the topic ids of logs created before the crash
-        Path directory = home.path().resolve(found.partition().toString());
+        Path directory = logDir.path().resolve(found.partition().toString());
         long recoveryPoint = entry == null ? 0 : entry.log().recoveryPoint();
         long logStart = entry == null ? 0 : entry.log().logStartOffset();
         Path noteFile = directory.resolve(TruncationNote.FILE);
         Optional<TruncationNote> note =
-                disk.exists(noteFile) // few have one, and asking is cheaper than failing to open
+                disk.exists(noteFile) // few logs have one, and this check is cheaper than a failed open
                         ? DurableFile.read(disk, noteFile).flatMap(TruncationNote::decode)
                         : Optional.empty();
         boolean beganAnew = false;
@@ -98,24 +98,24 @@ final class ShardOpening {
                 .flatMap(PartitionMetadata::decode);
         Uuid topicId = written.orElse(entry == null ? Uuid.ZERO_UUID : entry.topicId());
         if (entry != null && !topicId.equals(entry.topicId())) {
-            entry = null; // deleted and created again since the checkpoint, which speaks of another log
+            entry = null; // the log was deleted and recreated after the checkpoint
             recoveryPoint = 0;
             logStart = 0;
         }
-        // What the checkpoint says of epochs and producers may be of what was here before.
+        // The checkpoint's epochs and producers may predate a restart of the log.
         List<EpochStart> epochs =
                 entry == null || beganAnew ? List.of() : entry.log().epochs();
         long forgottenUpTo = entry == null || beganAnew
                 ? ProducerStates.ANYBODY
                 : entry.log().forgottenUpTo();
-        // Compaction never goes beyond what is synced, so a cut below that is a cut below its end, too.
+        // Compaction never passes the recovery point, so a truncation below it also lowers the cleaned offset.
         long cleaned = entry == null ? 0 : Math.min(entry.log().cleanedEndOffset(), recoveryPoint);
         long floor = Math.max(
                 entry == null ? floorOfUnknown(listing) : entry.log().journalFloor(),
                 note.map(TruncationNote::journalFloor).orElse(0L));
         var known = new LogCheckpoint(
                 logStart, recoveryPoint, Math.max(recoveryPoint, logStart), 0, floor, cleaned, forgottenUpTo, epochs);
-        PartitionLog log = new PartitionLog(state, home, found.partition(), topicId, defaults, known);
+        PartitionLog log = new PartitionLog(state, logDir, found.partition(), topicId, defaults, known);
         if (entry != null) {
             log.state().syncs().checkpointedAt(entry.log().recoveryPoint());
         }
@@ -125,11 +125,11 @@ final class ShardOpening {
         if (beganAnew) {
             forgetDerived(log);
         }
-        recover(log, home, listing.journals(), written.isEmpty());
+        recover(log, logDir, listing.journals(), written.isEmpty());
         return log;
     }
 
-    /** A ticket may have been about to write derived files of the log that was here before. */
+    /** Deletes snapshots and epochs that a ticket may have written for the log's previous content. */
     private static void forgetDerived(PartitionLog log) {
         try {
             log.state().files().removeDerived();
@@ -148,8 +148,8 @@ final class ShardOpening {
     }
 
     /**
-     * A log without a topic id, in its directory or in a checkpoint, was never promised: a crash took its creation. What it
-     * holds is left for people to look at; its name is free.
+     * Renames a log that has no topic id in its directory or in a checkpoint. A crash interrupted its creation, so none
+     * of its records was acknowledged. A non-empty log is kept for inspection.
      */
     private boolean setAside(PartitionLog log) {
         Path directory = log.state().files().directory();
@@ -165,14 +165,14 @@ final class ShardOpening {
         }
     }
 
-    private void recover(PartitionLog log, LogDirectory home, OldJournals journals, boolean hasNoMetadata) {
+    private void recover(PartitionLog log, LogDirectory logDir, OldJournals journals, boolean hasNoMetadata) {
         List<JournalEntry> entries =
                 journals.take(log.topicId(), log.topicPartition().partition());
         log.recoverLater(entries);
         if (entries.isEmpty()) {
             journals.done();
         } else {
-            home.journal().inherit(log, () -> home.attempt(journals::done));
+            logDir.journal().inherit(log, () -> logDir.attempt(journals::done));
             state.unrecovered().add(log);
         }
         try {

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 
-/** What the logs of a shard share with it: its tools, and the sets in which a log leaves word that it has work waiting. */
+/** State shared by the logs of a shard: buffers, open files, and the sets of logs with pending work. */
 final class ShardState {
 
     private final ShardLogConfig config;
@@ -66,7 +66,7 @@ final class ShardState {
         return staged;
     }
 
-    /** Logs with something to be synced, soon or in time. */
+    /** Logs with unsynced changes, whether or not a sync is due. */
     Set<PartitionLog> unsynced() {
         return unsynced;
     }
@@ -76,12 +76,12 @@ final class ShardState {
         return journaled;
     }
 
-    /** Logs that an old journal is kept for until what a crash left of them has been looked at. */
+    /** Logs that have entries in an old journal and await crash recovery. */
     ArrayDeque<PartitionLog> unrecovered() {
         return unrecovered;
     }
 
-    /** Logs that were loaded. */
+    /** Logs that are loaded. */
     LogsInMemory<LogState> inMemory() {
         return inMemory;
     }
@@ -100,28 +100,31 @@ final class ShardState {
         return writeBack;
     }
 
-    /** The whole checkpoint is to be part of the next ticket. */
+    /** Requests a full checkpoint with the next ticket. */
     void requestCheckpoint() {
         isCheckpointDue = true;
     }
 
-    /** A checkpoint that speaks of the partition is to be part of the next ticket: it holds something that is nowhere else. */
+    /** Requests a checkpoint of this partition with the next ticket, for state that is stored nowhere else. */
     void requestCheckpoint(TopicPartition partition) {
         changed.add(partition);
     }
 
-    /** As {@link #requestCheckpoint(TopicPartition)}, and without it what follows cannot be promised: it holds the id of a new log. */
+    /**
+     * Like {@link #requestCheckpoint(TopicPartition)}, but a full disk must not skip the write: it holds the topic id
+     * of a new log.
+     */
     void needCheckpoint(TopicPartition partition) {
         changed.add(partition);
         isCheckpointNeeded = true;
     }
 
-    /** The starts of logs that have moved up, until a checkpoint on disk has them. */
+    /** Returns the raised log start offsets that no durable checkpoint has yet. */
     Map<TopicPartition, Long> movedStarts() {
         return movedStarts;
     }
 
-    /** What {@link #requestCheckpoint(TopicPartition)} was called for since the last checkpoint. */
+    /** Returns the partitions that requested a checkpoint since the last one. */
     Set<TopicPartition> changed() {
         return changed;
     }
@@ -130,7 +133,7 @@ final class ShardState {
         return isCheckpointNeeded;
     }
 
-    /** Whether the whole checkpoint is due. */
+    /** Returns true if a full checkpoint was requested. */
     boolean isCheckpointDue() {
         return isCheckpointDue;
     }
@@ -141,7 +144,7 @@ final class ShardState {
         isCheckpointNeeded = false;
     }
 
-    /** The sequence of the last checkpoint that was made, on disk or not. */
+    /** Returns the sequence of the latest checkpoint, which may not be durable yet. */
     long checkpointSequence() {
         return checkpointSequence;
     }
@@ -154,21 +157,21 @@ final class ShardState {
         return ++checkpointSequence;
     }
 
-    /** What sets a directory's name apart from all that there were before. */
+    /** Returns a token for directory names that is unique across shards and restarts. */
     String uniqueName() {
         return Long.toHexString(firstSequence) + "x" + config.shard() + "x" + names++;
     }
 
-    /** The last time that the host passed in. */
+    /** Returns the time that the host last passed in. */
     long nowMs() {
         return nowMs;
     }
 
-    void tellTime(long nowMs) {
+    void updateTime(long nowMs) {
         this.nowMs = nowMs;
     }
 
-    /** @param retired receives the files that only wait for their removal */
+    /** @param retired receives the files to delete later */
     LogLoader loader(Consumer<Path> retired) {
         return new LogLoader(bench, config.producers(), retired, nowMs);
     }

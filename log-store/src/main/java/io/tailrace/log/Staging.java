@@ -49,7 +49,7 @@ final class Staging {
             long nowMs) {
         try {
             LoadedLog loaded = state.loaded();
-            if (!state.home().hasRoom(origin, nowMs)) {
+            if (!state.logDir().hasRoom(origin, nowMs)) {
                 return new AppendResult.Rejected(
                         Errors.KAFKA_STORAGE_ERROR,
                         "the log directory is almost full: less than log.dir.min.free.bytes is free");
@@ -83,7 +83,7 @@ final class Staging {
                 ready.firstOffset(), ready.endOffset(), ready.logAppendTimeMs(), state.logStartOffset());
     }
 
-    /** Stages batches that have their offsets, from {@link LogState#nextOffset} on. */
+    /** Stages batches that already have offsets, starting at {@link LogState#nextOffset}. */
     void stage(LoadedLog loaded, ByteBuffer buffer, long endOffset) {
         boolean isWide = endOffset - state.nextOffset() > Segments.BUFFER_OFFSETS;
         int position = buffer.position();
@@ -123,7 +123,7 @@ final class Staging {
         return batches.isEmpty();
     }
 
-    /** Throws if something is staged that would get lost. */
+    /** Throws if batches are staged, because the caller would lose them. */
     void requireEmpty() {
         if (!batches.isEmpty()) {
             throw new IllegalStateException("batches of " + state.partition() + " are staged: end the turn first");
@@ -136,39 +136,40 @@ final class Staging {
      * @param failures receives an entry for each failed write
      */
     static void writeAll(
-            Collection<PartitionLog> staged, List<LogDirectory> homes, List<LogFailure> failures, long nowMs) {
+            Collection<PartitionLog> staged, List<LogDirectory> logDirs, List<LogFailure> failures, long nowMs) {
         long turnBytes = 0;
         for (PartitionLog log : staged) {
             turnBytes += log.staging().bytes;
         }
-        for (LogDirectory home : homes) {
+        for (LogDirectory logDir : logDirs) {
             List<Staging> direct = new ArrayList<>();
             List<Staging> small = new ArrayList<>();
             long smallBytes = 0;
             for (PartitionLog log : staged) {
                 Staging staging = log.staging();
-                if (!log.home().equals(home)) {
+                if (!log.logDir().equals(logDir)) {
                     continue;
                 }
-                if (staging.isJournalable() && home.journals(staging.bytes, turnBytes, staged.size())) {
+                if (staging.isJournalable() && logDir.journals(staging.bytes, turnBytes, staged.size())) {
                     small.add(staging);
                     smallBytes += staging.bytes;
                 } else {
                     direct.add(staging);
                 }
             }
-            if (!small.isEmpty() && !home.journal().hasRoom(smallBytes, small.size())) {
+            if (!small.isEmpty() && !logDir.journal().hasRoom(smallBytes, small.size())) {
                 direct.addAll(small);
                 small.clear();
             }
             direct.forEach(staging -> staging.tryWrite(false, failures, nowMs));
-            writeJournaled(home, small, failures, nowMs);
+            writeJournaled(logDir, small, failures, nowMs);
         }
         staged.forEach(log -> log.staging().clear());
     }
 
     /** Writes the segments first, because the journal must not contain a batch that failed there. */
-    private static void writeJournaled(LogDirectory home, List<Staging> small, List<LogFailure> failures, long nowMs) {
+    private static void writeJournaled(
+            LogDirectory logDir, List<Staging> small, List<LogFailure> failures, long nowMs) {
         List<Journal.Append<PartitionLog>> appends = new ArrayList<>(small.size());
         for (Staging staging : small) {
             Journal.Append<PartitionLog> append = staging.journalAppend();
@@ -180,14 +181,14 @@ final class Staging {
             return;
         }
         try {
-            home.journal().write(appends);
+            logDir.journal().write(appends);
             appends.forEach(append -> append.log().staging().journaled());
         } catch (StorageException e) {
             if (e.kind() == Kind.NO_SPACE) {
                 appends.forEach(append -> append.log().staging().notJournaled(append, nowMs));
                 return;
             }
-            home.fail(e);
+            logDir.fail(e);
             appends.forEach(append -> failures.add(new LogFailure(append.log().topicPartition(), e)));
         }
     }
@@ -202,14 +203,17 @@ final class Staging {
         }
     }
 
-    /** Whether what is staged may go through the journal. */
+    /** Returns true if the staged batches may go through the journal. */
     private boolean isJournalable() {
         return state.fault() == null
                 && state.config().flush().syncsEveryBatch()
                 && state.syncs().isCovered(state.logEndOffset());
     }
 
-    /** What is staged, for the journal; to be taken before it is written and used before {@link #clear}. */
+    /**
+     * Returns the staged batches as a journal append. Call it before {@link #write}, and use the result before
+     * {@link #clear}.
+     */
     private Journal.Append<PartitionLog> journalAppend() {
         return new Journal.Append<>(
                 state.log(),
@@ -221,20 +225,20 @@ final class Staging {
                 bytes);
     }
 
-    /** The journal has it. */
+    /** Records that the batches were written to the journal. */
     private void journaled() {
         state.syncs().journaledTo(state.logEndOffset());
         shard.journaled().add(state.log());
     }
 
-    /** The journal lacked space: a sync of the segments, which have the batches, makes them durable. */
+    /** Falls back to a sync of the segments, because the journal had no space. */
     private void notJournaled(Journal.Append<PartitionLog> append, long nowMs) {
         state.syncs().mayBeJournaled();
         state.syncs().written(append.endOffset() - append.startOffset(), nowMs);
         shard.unsynced().add(state.log());
     }
 
-    /** The turn is over for this log. */
+    /** Clears the staged batches at the end of the turn. */
     void clear() {
         batches.clear();
         aborts.clear();
@@ -245,7 +249,7 @@ final class Staging {
     /**
      * Writes the staged batches to the segments. If that fails, none of their bytes stay in the log.
      *
-     * @param journaled whether the journal makes it durable; the segments then are synced later
+     * @param journaled true if the journal makes the batches durable, so that the segments can be synced later
      */
     void write(boolean journaled, long nowMs) {
         Segments segments = state.loaded().segments();
@@ -274,13 +278,13 @@ final class Staging {
                 shard.unsynced().add(state.log());
             }
         } catch (StorageException e) {
-            takeBack(segments, mark, e);
+            rollBack(segments, mark, e);
             throw e;
         }
     }
 
     /** On a full disk the log stays online: it returns to its earlier end, and is reloaded at its next use. */
-    private void takeBack(Segments segments, Segments.Mark mark, StorageException cause) {
+    private void rollBack(Segments segments, Segments.Mark mark, StorageException cause) {
         if (cause.kind() != Kind.NO_SPACE) {
             state.fail(cause);
             return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-/** How much of one log is on disk, and what waits to get there. */
+/** Tracks the durable and the unsynced parts of one log. */
 final class SyncState {
 
     private long syncedEndOffset;
@@ -21,43 +21,43 @@ final class SyncState {
     private boolean isTruncationNoted;
     private long checkpointed;
 
-    /** The end offset (exclusive) of what is synced, in segments or in the journal. */
+    /** Returns the exclusive end offset of the data that is synced in the segments or the journal. */
     long durableEndOffset() {
         return durableEndOffset;
     }
 
-    /** A sync of the journal has made everything below it durable; the segments may lack it. */
+    /** Records that a journal sync made the log durable up to {@code endOffset}. The segments may still be unsynced. */
     void journalSyncedTo(long endOffset) {
-        isNameDurable = true; // the ticket synced it beside the journal
+        isNameDurable = true; // the same ticket synced the directory's name
         durableEndOffset = Math.max(durableEndOffset, endOffset);
     }
 
-    /** Everything below it is in the journal, or synced. */
+    /** Records that all data below {@code endOffset} is journaled or synced. */
     void journaledTo(long endOffset) {
         coveredEndOffset = endOffset;
         isChanged = true;
         wasJournaled = true;
     }
 
-    /** The journal may have an entry of the log, but that is not certain. */
+    /** Records that a failed journal write may have left an entry of this log. */
     void mayBeJournaled() {
         wasJournaled = true;
     }
 
     /**
-     * Whether the next batch may go into the journal: only if all before it, up to {@code logEndOffset}, is there or is synced.
-     * Else recovery could find a batch in the journal and not what lies before it.
+     * Returns true if all data up to {@code logEndOffset} is journaled or synced. Only then may the next batch be
+     * journaled, or recovery could find it without its predecessors.
      */
     boolean isCovered(long logEndOffset) {
         return coveredEndOffset >= logEndOffset && !filesChanged;
     }
 
-    /** The end offset (exclusive) of what is synced in segments. */
+    /** Returns the exclusive end offset of the data that is synced in the segments. */
     long syncedEndOffset() {
         return syncedEndOffset;
     }
 
-    /** How often the log was cut: a ticket taken before a cut promises nothing after it. */
+    /** Returns the number of truncations. A ticket from before a truncation must not advance the durable end. */
     int truncations() {
         return truncations;
     }
@@ -71,7 +71,7 @@ final class SyncState {
     void truncatedTo(long endOffset) {
         syncedEndOffset = Math.min(syncedEndOffset, endOffset);
         durableEndOffset = Math.min(durableEndOffset, endOffset);
-        coveredEndOffset = -1; // until a sync has made the cut durable
+        coveredEndOffset = -1; // no journaling until the truncation is synced
         truncations++;
         isChanged = true;
         filesChanged = true;
@@ -93,7 +93,7 @@ final class SyncState {
         dirtyBytes = 0;
     }
 
-    /** The directory of the log has no durable name yet. */
+    /** Marks the log as new: the name of its directory is not durable yet. */
     void created() {
         isNew = true;
     }
@@ -114,12 +114,12 @@ final class SyncState {
         return isNew;
     }
 
-    /** Whether the name is on disk of a log that lives in the journal so far. */
+    /** Returns true if a journal sync has made the name of a new log's directory durable. */
     boolean isNameDurable() {
         return isNameDurable;
     }
 
-    /** Whether the log has to be in the next ticket, by its topic's settings. */
+    /** Returns true if the next ticket must sync the log. */
     boolean isDue(LogConfig.FlushConfig flush, long nowMs) {
         return snapshotDue
                 || filesChanged
@@ -127,7 +127,7 @@ final class SyncState {
                 || (unsyncedRecords > 0 && nowMs - unsyncedSinceMs >= flush.intervalMs());
     }
 
-    /** All that waited is in a ticket now. */
+    /** Records that all pending changes were added to a ticket. */
     void collected() {
         isInTicket = true;
         unsyncedRecords = 0;
@@ -138,27 +138,27 @@ final class SyncState {
         isNew = false;
     }
 
-    /** A checkpoint on disk has that recovery point. */
+    /** Records the recovery point of a checkpoint on disk. */
     void checkpointedAt(long recoveryPoint) {
         checkpointed = Math.max(checkpointed, recoveryPoint);
     }
 
-    /** A checkpoint with the present synced end is about to be written. */
+    /** Records that the current synced end offset is about to be checkpointed. */
     void checkpointing() {
         checkpointed = Math.max(checkpointed, syncedEndOffset);
     }
 
-    /** Whether the journal may have entries that concern the log. */
+    /** Returns true if the journal may hold valid entries of this log. */
     boolean wasJournaled() {
         return wasJournaled;
     }
 
-    /** Its entries so far no longer concern the log. */
+    /** Records that the log's journal entries were invalidated. */
     void leaveJournal() {
         wasJournaled = false;
     }
 
-    /** Whether a ticket that appends wait for covers the log's segments. */
+    /** Returns true while a foreground ticket is syncing the log's segments. */
     boolean isInTicket() {
         return isInTicket;
     }
@@ -167,7 +167,7 @@ final class SyncState {
         isInTicket = false;
     }
 
-    /** Whether anything was written or cut since the log was opened. */
+    /** Returns true if the log was written or truncated since it was opened. */
     boolean isChanged() {
         return isChanged;
     }
@@ -180,14 +180,14 @@ final class SyncState {
         return isTruncationNoted;
     }
 
-    /** Whether a note of a cut lies in the directory; asking forgets it. */
+    /** Returns and clears the flag that the directory has a truncation note. */
     boolean takeTruncationNote() {
         boolean noted = isTruncationNoted;
         isTruncationNoted = false;
         return noted;
     }
 
-    /** The greatest recovery point that a checkpoint on disk may have. */
+    /** Returns the highest recovery point that a checkpoint on disk may have. */
     long checkpointed() {
         return checkpointed;
     }

@@ -27,31 +27,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SyncTicket {
 
-    /** Where the bytes are that a promise is about. */
+    /** The files in which a ticket makes a log's batches durable. */
     enum Place {
-        /** In the segments. */
         SEGMENTS,
-        /** In the journal. */
         JOURNAL
     }
 
-    /** The ticket writes no producer snapshot of the log. */
+    /** The snapshot offset if the ticket writes no producer snapshot of the log. */
     static final long NO_SNAPSHOT = -1;
 
     /**
-     * A log and how far it is synced when this ticket is, unless it was truncated meanwhile.
+     * The offset up to which this ticket makes a log durable, unless the log is truncated meanwhile.
      *
-     * @param snapshotOffset of the producer snapshot that the ticket writes, or {@link #NO_SNAPSHOT}
+     * @param snapshotOffset the offset of the producer snapshot that the ticket writes, or {@link #NO_SNAPSHOT}
      */
     record Promise(PartitionLog log, Place place, long endOffset, int truncations, long snapshotOffset) {}
 
     /**
-     * Does pieces of work, at the same time where it can, and returns when all are done. Syncs of many files are several times
-     * cheaper so: the file system and the device make one flush of those that come together.
+     * Runs tasks, in parallel where possible, and waits for all of them. Parallel syncs are several times cheaper,
+     * because the file system and the device merge them into one flush.
      */
     public interface Spread {
 
-        /** One after the other. */
+        /** Runs the tasks sequentially. */
         Spread NONE = pieces -> pieces.forEach(Runnable::run);
 
         void run(List<Runnable> pieces);
@@ -72,29 +70,29 @@ public final class SyncTicket {
         }
     }
 
-    /** How many pieces a ticket is cut into. Four got nearly all of what there was to gain on the disks that were measured. */
+    /** The maximum number of parallel tasks per ticket. More than four gained little on the measured disks. */
     public static final int PIECES = 4;
 
-    /** Syncing files together takes two calls, so it pays from this many. */
-    private static final int FEWEST_TOGETHER = 3;
+    /** The minimum number of files for {@link Spread#syncTogether}, which itself takes two calls. */
+    private static final int MIN_FILES_TO_SYNC_TOGETHER = 3;
 
     private record Step(LogDirectory directory, Runnable work) {}
 
     private record Work(LogDirectory directory, Runnable work, Runnable done) {}
 
-    /** What a write does that finds no space. */
+    /** The behaviour of a write on a full disk. */
     private enum WhenFull {
-        /** Fails, and the log directory with it. */
+        /** Fails, and takes the log directory offline. */
         FAIL,
-        /** Leaves all as it was; {@link #lackedRoom} is true. */
+        /** Skips the write, and sets {@link #lackedRoom}. */
         REPORT,
-        /** Leaves all as it was. */
+        /** Skips the write silently. */
         SKIP
     }
 
     /**
-     * @param replaced files that are removed once it is on disk
-     * @param isTaken by the sync thread, which writes it, or by the shard's, which calls it off
+     * @param replaced files to delete once the new file is durable
+     * @param isTaken set by the sync thread to start the write, or by the shard thread to cancel it
      */
     private record Write(
             LogDirectory directory,
@@ -110,7 +108,8 @@ public final class SyncTicket {
     private final Map<LogDirectory, Set<Path>> directories = new LinkedHashMap<>();
     private final List<Write> writes = new ArrayList<>();
     private final List<Work> works = new ArrayList<>(0);
-    // Written by sync threads, read by the shard's once it has the outcome: the hand-over orders the two.
+    // Written by sync threads, and read by the shard thread after the ticket returns. The handoff establishes
+    // happens-before.
     private final Map<LogDirectory, StorageException> failed = new LinkedHashMap<>();
     private boolean lackedRoom;
 
@@ -121,12 +120,12 @@ public final class SyncTicket {
         this.disk = disk;
     }
 
-    /** Nothing to sync: neither {@link #sync} nor an outcome is expected. */
+    /** Returns true if there is nothing to sync. An empty ticket needs no {@link #sync} and no outcome. */
     public boolean isEmpty() {
         return works.isEmpty() && promises.isEmpty() && files.isEmpty() && directories.isEmpty() && writes.isEmpty();
     }
 
-    /** Whether the sync of one file is all there is to do. */
+    /** Returns true if the ticket only syncs a single file. */
     public boolean isOneFile() {
         return works.isEmpty()
                 && writes.isEmpty()
@@ -135,7 +134,7 @@ public final class SyncTicket {
                 && files.values().iterator().next().size() == 1;
     }
 
-    /** How many files will be synced; what a sync costs, roughly. */
+    /** Returns the number of files to sync, as a rough measure of cost. */
     public int fileCount() {
         int count = writes.size();
         for (List<SharedFile> shared : files.values()) {
@@ -144,7 +143,7 @@ public final class SyncTicket {
         return count;
     }
 
-    /** Of which more is durable once the ticket is synced. */
+    /** Returns the logs whose durable end this ticket advances. */
     public List<PartitionLog> logs() {
         return promises.stream().map(Promise::log).toList();
     }
@@ -153,12 +152,12 @@ public final class SyncTicket {
         promises.add(new Promise(log, place, endOffset, truncations, snapshotOffset));
     }
 
-    /** Work for the sync thread, and what the shard does once it succeeded. */
+    /** Adds a task for the sync thread. The shard thread runs {@code done} after it succeeded. */
     void work(LogDirectory directory, Runnable work, Runnable done) {
         works.add(new Work(directory, work, done));
     }
 
-    /** On the shard's thread, after a success. */
+    /** Runs the completion callbacks on the shard thread, after a successful sync. */
     void finishWork() {
         works.forEach(work -> work.done.run());
         together.forEach(LogDirectory::syncsTogether);
@@ -176,13 +175,13 @@ public final class SyncTicket {
         writes.add(new Write(directory, file, content, List.of(), WhenFull.FAIL, new AtomicBoolean()));
     }
 
-    /** As {@link #write}, of a file that a start can do without. On a full disk it is not written. */
+    /** Like {@link #write}, for a file that recovery can rebuild. A full disk skips the write. */
     void writeDerived(LogDirectory directory, Path file, byte[] content) {
         writes.add(new Write(directory, file, content, List.of(), WhenFull.SKIP, new AtomicBoolean()));
     }
 
     /**
-     * As {@link #write}, with files that it takes the place of.
+     * Like {@link #write}, and then deletes the {@code replaced} files.
      *
      * @param onlyIfRoom whether a full disk may skip the write; {@link #lackedRoom} reports that
      */
@@ -192,12 +191,12 @@ public final class SyncTicket {
     }
 
     /**
-     * The directory's name is about to be free, and what is there next is another's: nothing more is to be written into it. From the shard's thread, also
-     * while the ticket is out.
+     * Cancels the writes into a directory whose name may be reused by a new log. The shard thread may call this while
+     * the ticket is in flight.
      *
-     * @return false if something may have been begun: it may yet get there
+     * @return false if a write has already started, and may still create its file
      */
-    boolean callOffWrites(Path in) {
+    boolean cancelWrites(Path in) {
         boolean isOff = true;
         for (Write write : writes) {
             if (in.equals(write.file.getParent())) {
@@ -207,7 +206,7 @@ public final class SyncTicket {
         return isOff;
     }
 
-    /** Whether something is not on disk that was to be written only if there is room. */
+    /** Returns true if a full disk skipped a write with {@code onlyIfRoom}. */
     boolean lackedRoom() {
         return lackedRoom;
     }
@@ -216,22 +215,22 @@ public final class SyncTicket {
         return promises;
     }
 
-    /** The log directories that could not be synced. */
+    /** Returns the log directories that could not be synced. */
     Map<LogDirectory, StorageException> failed() {
         return failed;
     }
 
     /**
-     * Blocks until all of it is on disk. Any thread, once. One log directory's failure does not keep the others from being
-     * synced.
+     * Syncs all files, blocking the caller. Call it once, from any thread. If one log directory fails, the others are
+     * still synced.
      *
-     * @throws StorageException if a log directory failed; it must not be tried again
+     * @throws StorageException if a log directory failed; the sync must not be retried
      */
     public void sync() {
         sync(Spread.NONE);
     }
 
-    /** As {@link #sync()}, with help. */
+    /** Like {@link #sync()}, but runs the syncs through {@code spread}. */
     public void sync(Spread spread) {
         run(works.stream().map(work -> new Step(work.directory, work.work)).toList(), spread);
         syncFiles(spread);
@@ -253,8 +252,9 @@ public final class SyncTicket {
     private void syncFiles(Spread spread) {
         List<Step> attempts = new ArrayList<>();
         files.forEach((directory, shared) -> {
-            // Syncing together also writes the segments that the journal is there to spare.
-            if (shared.size() >= FEWEST_TOGETHER && shared.size() >= journaledLogs()) {
+            // Syncing together also flushes the segments of journaled logs, which defeats the journal if there are
+            // many.
+            if (shared.size() >= MIN_FILES_TO_SYNC_TOGETHER && shared.size() >= journaledLogs()) {
                 List<DiskFile> group = shared.stream().map(SharedFile::file).toList();
                 attempts.add(new Step(
                         directory, () -> together.put(directory, spread.syncTogether(directory.path(), group))));
@@ -277,7 +277,7 @@ public final class SyncTicket {
                 .count();
     }
 
-    /** Gives the files back, whatever became of them. */
+    /** Releases the files, whether or not the sync succeeded. */
     void release() {
         files.values().forEach(shared -> shared.forEach(SharedFile::release));
         files.clear();
@@ -319,7 +319,7 @@ public final class SyncTicket {
         }
     }
 
-    /** A partition may be deleted, and its directory renamed, while the ticket is out: then there is nothing to keep. */
+    /** Writes a file, unless its partition was deleted while the ticket was in flight. */
     private void writeUnlessGone(Write write) {
         try {
             if (write.isTaken.compareAndSet(false, true)) {

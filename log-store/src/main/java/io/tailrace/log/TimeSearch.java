@@ -15,22 +15,24 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /**
- * ListOffsets by time: rare, so it reads and, where need be, decompresses the one batch that holds the answer. Keys and values are skipped, not
- * taken into memory. What a producer has compressed was never looked into before, and may be no such thing: then the answer is the beginning of that
- * batch, from where a reader finds out what to do with it.
+ * Finds offsets by timestamp for ListOffsets. Such requests are rare, so it reads and decompresses the matching batch,
+ * skipping keys and values.
+ *
+ * <p>A stored batch may be unchecked and malformed. The result is then the start of that batch, and the consumer deals
+ * with it.
  */
 final class TimeSearch {
 
     private TimeSearch() {}
 
-    /** The first record in {@code [from, to)} whose timestamp is at least {@code timestampMs}. */
+    /** Returns the first record in {@code [from, to)} whose timestamp is at least {@code timestampMs}. */
     static Optional<TimestampedOffset> firstAtOrAfter(
             Segments segments, long timestampMs, long fromInclusive, long toExclusive) {
         for (Segment segment : segments.all()) {
             if (segment.maxTimestampMs() < timestampMs || segment.endOffset() <= fromInclusive) {
                 continue;
             }
-            // A batch may reach the time with records that are below the start: then the next one is asked.
+            // The matching records of a batch may all be below the start offset. Then try the next batch.
             long from = Math.max(fromInclusive, segment.baseOffset());
             while (true) {
                 Optional<BatchHit> hit = segment.firstBatchAtOrAfter(timestampMs, from);
@@ -47,7 +49,7 @@ final class TimeSearch {
         return Optional.empty();
     }
 
-    /** The first record with the greatest timestamp of the log. */
+    /** Returns the first record with the greatest timestamp of the log. */
     static Optional<TimestampedOffset> latest(Segments segments, long fromInclusive) {
         Segment best = null;
         for (Segment segment : segments.all()) {

@@ -2,10 +2,8 @@
 package io.tailrace.log;
 
 /**
- * A record found by time.
+ * A record found by timestamp.
  *
- * @param offset of the record
- * @param timestampMs its timestamp
- * @param leaderEpoch of the batch that holds it
+ * @param leaderEpoch the epoch of the record's batch
  */
 public record TimestampedOffset(long offset, long timestampMs, int leaderEpoch) {}

@@ -25,15 +25,15 @@ import org.apache.kafka.common.config.TopicConfig;
  * The table of topic settings: name, type, default, range, importance and a description of each. The admin APIs
  * describe topics from it; {@link LogConfig} is its parsed form.
  *
- * <p>Settings of Kafka's that this broker does not act upon (tiered storage, replication throttles) are not in the table
- * and so are refused as unknown: a topic is never silently less than what was asked for.
+ * <p>Settings of Kafka's that this broker does not act upon (tiered storage, replication throttles) are not in the
+ * table and are rejected as unknown, so no setting is silently ignored.
  */
 public final class TopicSettings {
 
-    /** Kafka's way around the least {@code segment.bytes} of 1 MiB, for tests; hidden from descriptions. */
+    /** Kafka's hidden setting that lets tests use segments below the minimum of 1 MiB. */
     public static final String INTERNAL_SEGMENT_BYTES = "internal.segment.bytes";
 
-    /** Whether what producers send is read before it is taken; not a key of Kafka's, which always does so. */
+    /** Enables the validation of produced records. Kafka has no such key, and always validates them. */
     public static final String RECORDS_CHECK = "records.check.enable";
 
     private static final long WEEK_MS = TimeUnit.DAYS.toMillis(7);
@@ -42,15 +42,15 @@ public final class TopicSettings {
 
     private TopicSettings() {}
 
-    /** The table itself; shared, not to be changed. */
+    /** Returns the shared definition, which callers must not modify. */
     public static ConfigDef definition() {
         return DEFINITION;
     }
 
     /**
-     * Checks names, values and how they fit together.
+     * Validates names, values and their combination.
      *
-     * @throws ConfigException with the name, the value and what is allowed
+     * @throws ConfigException with the name, the value and the valid range
      */
     public static AbstractConfig checked(Map<String, String> settings) {
         for (String name : settings.keySet()) {

@@ -4,10 +4,10 @@ package io.tailrace.log;
 import java.util.List;
 
 /**
- * What {@link ShardLog#endTurn} did.
+ * The result of {@link ShardLog#endTurn}.
  *
- * @param ticket what has to be synced now; {@link SyncTicket#isEmpty} when nothing, or when one is still out
- * @param failures the logs with a failed write in this turn. Nothing that was appended to them since the last turn is in the log
+ * @param ticket the files to sync now; empty if there are none, or a ticket is in flight
+ * @param failures the logs whose write failed; they lack all batches appended in this turn
  */
 public record TurnEnd(SyncTicket ticket, List<LogFailure> failures) {
     public TurnEnd {

@@ -9,12 +9,12 @@ import java.util.Set;
 /**
  * Writes busy logs of unsynced topics to disk in small pieces.
  *
- * <p>The kernel would write half a minute of their data at once, and the syncs of all other topics would wait for that. A write-back makes no promise: the
- * log's durable end stays where it is.
+ * <p>The kernel would write half a minute of their data at once, and the syncs of all other topics would wait for that.
+ * A write-back does not advance the log's durable end.
  */
 final class WriteBack {
 
-    /** Some milliseconds of a disk's time. */
+    /** The dirty bytes that trigger a write-back. A disk writes them in a few milliseconds. */
     static final int PIECE_BYTES = 4 << 20;
 
     private final Set<PartitionLog> due = new LinkedHashSet<>(0);
@@ -37,7 +37,7 @@ final class WriteBack {
         log.syncs().clearDirtyBytes();
         if (log.fault() == null && log.inMemory() != null) {
             try {
-                log.tickets().unsynced().shareWith(ticket.files(log.home()));
+                log.tickets().unsynced().shareWith(ticket.files(log.logDir()));
             } catch (StorageException e) {
                 log.fail(e);
             }

@@ -59,7 +59,7 @@ class LogsInMemoryTest {
     void thereIsLessRoomTheMoreLogsThereAre() {
         LogsInMemory<String> some = new LogsInMemory<>(1_000, usedAtMs::get);
 
-        assertThat(List.of(some.most(0), some.most(600), some.most(1_500), some.most(100_000)))
+        assertThat(List.of(some.limit(0), some.limit(600), some.limit(1_500), some.limit(100_000)))
                 .containsExactly(1_000, 700, 250, 250);
     }
 
@@ -106,7 +106,7 @@ class LogsInMemoryTest {
             many.add(i, i);
         }
 
-        many.look(100_000, 0, log -> true);
+        many.sweep(100_000, 0, log -> true);
 
         assertThat(many.size()).isEqualTo(100_000);
     }
@@ -118,7 +118,7 @@ class LogsInMemoryTest {
 
     private List<String> look(long nowMs) {
         List<String> left = new ArrayList<>();
-        logs.look(nowMs, 0, log -> {
+        logs.sweep(nowMs, 0, log -> {
             asked.add(log);
             return !busy.contains(log) && left.add(log);
         });

@@ -15,22 +15,23 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the bytes of an append into bytes that may be written, or says why not.
+ * Validates the batches of an append and assigns their offsets.
  *
- * <p><b>On the leader</b> (client, coordinator) each batch is checked: framing, magic, CRC-32C, count, size, and the origin of
- * control batches. It then gets offsets, leader epoch and, if the topic says so, the log append time, all in place. This path
- * reads no record and copies nothing: an append allocates one object and computes the CRC once.
+ * <p><b>On the leader</b> (client, coordinator) each batch is checked: framing, magic, CRC-32C, count, size, and the
+ * origin of control batches. It then gets offsets, leader epoch and, if the topic says so, the log append time, all in
+ * place. This path reads no record and copies nothing: an append allocates one object and computes the CRC once.
  *
- * <p>Another thread has already read a producer's records ({@link RecordReader}), and the {@link RecordFacts} show whether they
- * meet the topic's rules. If not, {@link RecordScan} reads them again to name the invalid ones. It also scans unread records if
- * the topic needs keys for compaction or limits the age of timestamps, or if the batch's greatest timestamp is out of range.
- * Records are rewritten ({@link Recompression}) only when the topic wants another codec than the producer's.
+ * <p>Another thread has already read a producer's records ({@link RecordReader}), and the {@link RecordFacts} show
+ * whether they meet the topic's rules. If not, {@link RecordScan} reads them again to name the invalid ones. It also
+ * scans unread records if the topic needs keys for compaction or limits the age of timestamps, or if the batch's
+ * greatest timestamp is out of range. Records are rewritten ({@link Recompression}) only when the topic wants another
+ * codec than the producer's.
  *
- * <p><b>What is replicated</b> keeps its offsets, epochs and times. It is checked for integrity and order; gaps are fine, they
- * are what compaction leaves; a torn batch at the end is cut off, as fetches are cut by size.
+ * <p><b>Replicated batches</b> keep their offsets, epochs and timestamps, and are checked for integrity and order. Gaps
+ * are allowed, because compaction leaves them. A partial last batch is dropped, because fetches are limited by size.
  *
- * <p>The zstd rule for old request versions is the produce API's. Sequences are the business of {@code ProducerStates}, to be
- * asked next. Not thread-safe: one instance for each shard.
+ * <p>The produce API rejects zstd in old request versions, and {@code ProducerStates} checks sequences afterwards. Not
+ * thread-safe: one instance for each shard.
  */
 public final class AppendPreparation {
 
@@ -42,18 +43,18 @@ public final class AppendPreparation {
     }
 
     /**
-     * Checks and assigns the batches from position to limit of {@code records}. The bytes may be changed even if the outcome
-     * is not {@link Ready}; position and limit are not.
+     * Validates the remaining batches of {@code records} and assigns their offsets. The bytes may be changed even if
+     * the outcome is not {@link Ready}; position and limit are not.
      */
     public PreparedAppend prepare(ByteBuffer records, AppendTerms terms) {
         try {
-            return terms.isReplicated() ? replicated(records, terms) : led(records, terms);
+            return terms.isReplicated() ? replicated(records, terms) : prepareAsLeader(records, terms);
         } finally {
             batch.clear();
         }
     }
 
-    private PreparedAppend led(ByteBuffer records, AppendTerms terms) {
+    private PreparedAppend prepareAsLeader(ByteBuffer records, AppendTerms terms) {
         PreparedAppend rejected = checkFraming(records, terms);
         if (rejected != null) {
             return rejected;
@@ -62,7 +63,7 @@ public final class AppendPreparation {
         var summary = new Summary();
         batch.over(records);
         while (batch.next()) {
-            PreparedAppend refused = checkLed(terms);
+            PreparedAppend refused = validateAsLeader(terms);
             if (refused != null) {
                 return refused;
             }
@@ -115,10 +116,10 @@ public final class AppendPreparation {
                 ? null
                 : Rejected.of(
                         Errors.RECORD_LIST_TOO_LARGE,
-                        "the append has " + bytes + " bytes, a segment at most " + segmentBytes);
+                        "the append has " + bytes + " bytes, but segment.bytes is " + segmentBytes);
     }
 
-    private @Nullable PreparedAppend checkLed(AppendTerms terms) {
+    private @Nullable PreparedAppend validateAsLeader(AppendTerms terms) {
         Rejected tooLarge = checkSize(batch.sizeInBytes(), terms.config());
         if (tooLarge != null) {
             return tooLarge;
@@ -156,7 +157,10 @@ public final class AppendPreparation {
                         "the record batch has " + bytes + " bytes, max.message.bytes is " + max);
     }
 
-    /** Control batches stay as they are, so that anyone can read them. */
+    /**
+     * Returns true if the topic requires another codec. Control batches are never recompressed, so that every reader
+     * can parse them.
+     */
     private boolean needsRewriting(LogConfig config) {
         return !config.compression().isProducer() && !batch.isControl() && batch.compression() != codec(config);
     }
@@ -218,7 +222,7 @@ public final class AppendPreparation {
             if (terms.leaderEpoch() >= 0 && batch.partitionLeaderEpoch() > terms.leaderEpoch()) {
                 return Rejected.of(
                         Errors.UNKNOWN_LEADER_EPOCH,
-                        "a batch is of leader epoch " + batch.partitionLeaderEpoch() + ", only " + terms.leaderEpoch()
+                        "a batch has leader epoch " + batch.partitionLeaderEpoch() + ", only " + terms.leaderEpoch()
                                 + " is known");
             }
             firstOffset = summary.batches == 0 ? batch.baseOffset() : firstOffset;
@@ -235,7 +239,7 @@ public final class AppendPreparation {
         return summary.ready(whole, firstOffset, expected - 1, -1);
     }
 
-    /** What an append's batches have in common, collected while they pass. */
+    /** Accumulates the batch count and the maximum timestamp of an append. */
     private static final class Summary {
         private int batches;
         private long maxTimestamp = -1;

@@ -6,14 +6,14 @@ import io.tailrace.log.LogConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an append is prepared for.
+ * The parameters of an append.
  *
- * @param config of the topic
+ * @param config the topic's configuration
  * @param origin the source of the batches
- * @param nextOffset the offset of the first record; the least it may have when replicated
- * @param leaderEpoch stamped on what this node leads; the greatest a replicated batch may have, or -1 for any
- * @param nowMs the clock
- * @param facts what is known of the records of the one batch; null if they have not been read
+ * @param nextOffset the offset for the first record; the minimum offset for replicated batches
+ * @param leaderEpoch the epoch that a leader assigns; for replicated batches the maximum epoch, or -1 for any
+ * @param nowMs the current time
+ * @param facts the result of reading the single batch's records, or null if they were not read
  */
 public record AppendTerms(
         LogConfig config,

@@ -13,14 +13,14 @@ import org.apache.kafka.common.utils.internals.CloseableIterator;
 /**
  * Limits on decompressing a batch, whether it is new or stored. A few kilobytes can decompress to gigabytes.
  *
- * <p>There is no limit to the ratio: sparse bitmaps and empty tables are nearly nothing when compressed, and data like any other.
+ * <p>The compression ratio is not limited, because valid data such as sparse bitmaps compresses extremely well.
  *
- * @param maxBytes of all records of a batch together
- * @param maxHeldBytes of what has to be in memory as a whole: a record that is rewritten, a block that its codec unpacks at once
+ * @param maxBytes the maximum decompressed size of a batch
+ * @param maxHeldBytes the maximum size of data that must fit in memory at once: a rewritten record, or a codec's block
  */
 public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
 
-    /** A gigabyte of repetition is half a second of work; of memory a record gets no more than an eighth. */
+    /** Allows 1 GiB per batch, which takes about half a second, and an eighth of the heap per record. */
     public static final DecompressionLimits DEFAULT =
             new DecompressionLimits(1L << 30, Math.clamp(Runtime.getRuntime().maxMemory() / 8, 16 << 20, 1 << 30));
 
@@ -55,9 +55,9 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
     }
 
     /**
-     * A codec is about to unpack that many bytes at once.
+     * Checks the size of a block that a codec decompresses at once.
      *
-     * @throws RecordTooLargeException there is no memory for them
+     * @throws RecordTooLargeException if it exceeds {@link #maxHeldBytes}
      */
     public void checkHeld(int bytes) {
         if (bytes > maxHeldBytes) {
@@ -67,7 +67,7 @@ public record DecompressionLimits(long maxBytes, int maxHeldBytes) {
         }
     }
 
-    /** The greatest single record, given the topic's own limit. */
+    /** Returns the maximum size of one record, given the topic's own limit. */
     int maxRecordBytes(int topicLimit, boolean held) {
         return (int) Math.min(topicLimit, held ? maxHeldBytes : Math.min(maxBytes, Integer.MAX_VALUE));
     }

@@ -7,19 +7,19 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What {@link AppendPreparation#prepare} made of a buffer. */
+/** The result of {@link AppendPreparation#prepare}. */
 public sealed interface PreparedAppend {
 
     /**
-     * Sound, complete and assigned: to be written as it is.
+     * Valid batches with assigned offsets, ready to be written.
      *
-     * @param batches from position to limit; the buffer that was given, or a new one if the topic's compression differs
-     * @param firstOffset of the first record
-     * @param lastOffset of the last record, inclusive
-     * @param maxTimestamp the greatest of all batches, ms, or -1
-     * @param offsetOfMaxTimestamp last offset of the first batch that has it: what the time index takes
+     * @param batches the original buffer, or a new one if the batch was recompressed
+     * @param firstOffset the offset of the first record
+     * @param lastOffset the offset of the last record, inclusive
+     * @param maxTimestamp the greatest timestamp of all batches, or -1
+     * @param offsetOfMaxTimestamp the last offset of the first batch with that timestamp, for the time index
      * @param batchCount at least 1
-     * @param logAppendTimeMs what the broker stamped, or -1 if the producer's timestamps stand
+     * @param logAppendTimeMs the broker's timestamp, or -1 if the producer's timestamps are kept
      */
     record Ready(
             ByteBuffer batches,
@@ -38,20 +38,20 @@ public sealed interface PreparedAppend {
     }
 
     /**
-     * Replicated batches that do not continue this log: they begin below its end, or go back.
+     * Replicated batches that start below the log end offset, or whose offsets decrease.
      *
-     * @param expectedOffset the least offset that would do
-     * @param firstOffset of the batch out of place
-     * @param lastOffset of that batch, inclusive
+     * @param expectedOffset the lowest valid offset
+     * @param firstOffset the base offset of the invalid batch
+     * @param lastOffset the last offset of that batch, inclusive
      */
     record OutOfPlace(long expectedOffset, long firstOffset, long lastOffset) implements PreparedAppend {}
 
     /**
-     * Not to be appended.
+     * Invalid batches, which must not be appended.
      *
-     * @param error Kafka's code
-     * @param message for the client
-     * @param recordErrors the records at fault, where it is single ones (KIP-467)
+     * @param error the error code for the client
+     * @param message the error message for the client
+     * @param recordErrors the errors of individual records (KIP-467)
      */
     record Rejected(Errors error, String message, List<RecordError> recordErrors) implements PreparedAppend {
 

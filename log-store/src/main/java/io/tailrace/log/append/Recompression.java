@@ -28,7 +28,8 @@ final class Recompression {
             Rejected unreadable = RecordWalk.over(view, terms, limits, false, (batch, record) -> {
                 int at = target.numRecords();
                 scan.accept(batch, record);
-                if (!scan.hasErrors() && bytes.position() <= maxBytes) { // else it is refused, however long it gets
+                if (!scan.hasErrors()
+                        && bytes.position() <= maxBytes) { // otherwise the batch is rejected, so stop writing it
                     target.appendWithOffset(terms.nextOffset() + at, record);
                 }
             });

@@ -92,7 +92,10 @@ public final class RecordCursor implements AutoCloseable {
         return timestamp;
     }
 
-    /** Reads the key of the current record, for {@link #hasKey}, {@link #key} and {@link #hasValue}. Excludes {@link #copyTo}. */
+    /**
+     * Reads the key of the current record, for {@link #hasKey}, {@link #key} and {@link #hasValue}. Call either this or
+     * {@link #copyTo} for a record.
+     */
     public void readKey() {
         long length = varlong();
         hasKey = length >= 0;
@@ -120,7 +123,10 @@ public final class RecordCursor implements AutoCloseable {
         return hasValue;
     }
 
-    /** Writes the current record for a batch with the same base offset. Excludes {@link #readKey}. */
+    /**
+     * Writes the current record for a batch with the same base offset. Call either this or {@link #readKey} for a
+     * record.
+     */
     public void copyTo(long timestampDelta, Sink sink) {
         int prefixBytes = 1 + ByteUtils.sizeOfVarlong(timestampDelta) + ByteUtils.sizeOfVarint(offsetDelta);
         ByteUtils.writeVarint(Math.toIntExact(prefixBytes + bytesLeft), prefix.clear());
@@ -157,7 +163,7 @@ public final class RecordCursor implements AutoCloseable {
                 return (raw >>> 1) ^ -(raw & 1);
             }
         }
-        throw malformed("a number does not end");
+        throw malformed("a varint is too long");
     }
 
     private byte nextByte() {

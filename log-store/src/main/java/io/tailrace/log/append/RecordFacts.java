@@ -5,18 +5,18 @@ import io.tailrace.log.LogConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link RecordReader} has found in a readable batch, so that the log need not read it again.
+ * A summary of a valid batch from {@link RecordReader}, so that the log need not read the records again.
  *
- * @param allHaveKeys whether no record lacks a key
- * @param consecutive whether the offsets rise one by one
- * @param minTimestamp the least of the records that have one, ms; {@link Long#MAX_VALUE} if none has
- * @param maxTimestamp the greatest, ms, or -1
- * @param largestRecordBytes of the largest record, decompressed
+ * @param allHaveKeys whether every record has a key
+ * @param consecutive whether the offsets have no gaps
+ * @param minTimestamp the lowest timestamp, or {@link Long#MAX_VALUE} if no record has one
+ * @param maxTimestamp the greatest timestamp, or -1
+ * @param largestRecordBytes the decompressed size of the largest record
  */
 public record RecordFacts(
         boolean allHaveKeys, boolean consecutive, long minTimestamp, long maxTimestamp, int largestRecordBytes) {
 
-    /** Whether nothing in the batch is against the rules of its topic; false also if nothing is known. */
+    /** Returns true if the batch meets its topic's rules, and false if it does not or {@code facts} is null. */
     static boolean satisfy(@Nullable RecordFacts facts, AppendTerms terms) {
         if (facts == null) {
             return false;

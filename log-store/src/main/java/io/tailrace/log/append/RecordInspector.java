@@ -7,7 +7,7 @@ public interface RecordInspector {
     /** How many bytes of a field are visible, unless it is shorter. */
     int VISIBLE_BYTES = 17;
 
-    /** In the order in which a record has them; headers repeat. */
+    /** The fields of a record, in wire order. The header fields repeat. */
     enum Field {
         KEY("key"),
         VALUE("value"),
@@ -29,8 +29,8 @@ public interface RecordInspector {
     void begin();
 
     /**
-     * @param page holds the field from {@code at} on, during this call only
-     * @param length of the whole field; -1 for null
+     * @param page holds the start of the field at index {@code at}; valid only during this call
+     * @param length the length of the whole field, or -1 for null
      */
     void field(Field field, byte[] page, int at, int length);
 

@@ -14,26 +14,30 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a batch as consumers will, and so finds out whether they can: the compression, the length of each record and of all in it, and their number. A batch
- * that passes its CRC and cannot be read would stop every consumer of its partition for good.
+ * Parses a batch as consumers will, to validate its compression, record count and field lengths. A malformed batch with
+ * a valid CRC would block every consumer of its partition forever.
  *
- * <p>Takes no more memory than a page and what the codec needs, however large the records are; keys and values are passed over. What is not compressed costs
- * a few nanoseconds a record, the rest what its codec takes.
+ * <p>It skips keys and values, so it needs only one page and the codec's buffers, however large the records are. An
+ * uncompressed record costs a few nanoseconds.
  *
- * <p>Belongs to the thread that uses it: buffers are used again.
+ * <p>Not thread-safe, because it reuses its buffers.
  */
 public final class RecordReader {
 
-    /** What came of it. */
+    /** The result of reading a batch. */
     public sealed interface Outcome {
 
-        /** It can be read. */
+        /** The batch is valid. */
         record Readable(RecordFacts facts) implements Outcome {}
 
-        /** It cannot. @param reason for the producer */
+        /**
+         * The batch is malformed.
+         *
+         * @param reason the error message for the producer
+         */
         record Unreadable(String reason) implements Outcome {}
 
-        /** It is longer than the reader was to go. */
+        /** The decompressed batch exceeds the caller's limit. */
         enum TooLong implements Outcome {
             TOO_LONG
         }
@@ -44,7 +48,6 @@ public final class RecordReader {
     private static final int MAX_VARINT_BITS = 35;
     private static final int MAX_VARLONG_BITS = 70;
 
-    /** The records are no records. */
     private static final class MalformedRecordException extends IOException {
         MalformedRecordException(String message) {
             super(message);
@@ -63,29 +66,29 @@ public final class RecordReader {
     private int at;
     private int end;
 
-    /** Bytes before the current page. */
+    /** The number of bytes before the current page. */
     private long before;
 
-    private long mostBytes;
+    private long maxBytes;
     private @Nullable RecordInspector inspector;
 
     /**
-     * Reads the first batch of {@code bytes}, which must be there as a whole.
+     * Reads the first batch of {@code bytes}, which must be complete.
      *
-     * @param mostBytes after how many decompressed bytes to give up
+     * @param maxBytes the number of decompressed bytes after which the reader gives up
      */
-    public Outcome read(ByteBuffer bytes, long mostBytes) {
-        return read(bytes, mostBytes, null);
+    public Outcome read(ByteBuffer bytes, long maxBytes) {
+        return read(bytes, maxBytes, null);
     }
 
-    /** The same, and shows each record to an inspector. */
-    public Outcome read(ByteBuffer bytes, long mostBytes, @Nullable RecordInspector inspector) {
+    /** Like {@link #read(ByteBuffer, long)}, and passes each field to the inspector. */
+    public Outcome read(ByteBuffer bytes, long maxBytes, @Nullable RecordInspector inspector) {
         this.inspector = inspector;
         if (inspector != null) {
             inspector.begin();
         }
         batch.over(bytes).next();
-        this.mostBytes = mostBytes;
+        this.maxBytes = maxBytes;
         at = 0;
         end = 0;
         before = 0;
@@ -95,7 +98,7 @@ public final class RecordReader {
         } catch (TooLongException e) {
             return Outcome.TooLong.TOO_LONG;
         } catch (IOException | RuntimeException e) {
-            // A stranger's bytes go through four decompressors, each with exceptions of its own.
+            // Untrusted bytes go through one of four decompressors, and each throws its own exceptions.
             return new Outcome.Unreadable("no consumer could read the records of the batch: " + e.getMessage());
         } finally {
             in = InputStream.nullInputStream();
@@ -135,7 +138,7 @@ public final class RecordReader {
             headers();
             if (position() - start != size) {
                 throw new MalformedRecordException(
-                        "record " + i + " has " + (position() - start) + " bytes, and says " + size);
+                        "record " + i + " has " + (position() - start) + " bytes, but declares " + size);
             }
             if (timestamp >= 0) {
                 minTimestamp = Math.min(minTimestamp, timestamp);
@@ -147,7 +150,7 @@ public final class RecordReader {
             }
         }
         if (!isAtEnd()) {
-            throw new MalformedRecordException("there is more behind its " + count + " records");
+            throw new MalformedRecordException("there are extra bytes after its " + count + " records");
         }
         return new RecordFacts(allHaveKeys, consecutive, minTimestamp, maxTimestamp, largest);
     }
@@ -165,7 +168,7 @@ public final class RecordReader {
         }
     }
 
-    /** Passes over a length and that many bytes; false if it is null. */
+    /** Skips a length-prefixed field. Returns false if the field is null. */
     private boolean field(Field field) throws IOException {
         int length = varint();
         if (length < -1) {
@@ -179,7 +182,7 @@ public final class RecordReader {
         return length >= 0;
     }
 
-    /** Makes the page hold the next bytes, in one piece. */
+    /** Ensures that the next {@code count} bytes are contiguous in the page. */
     private void gather(int count) throws IOException {
         if (end - at < count) {
             System.arraycopy(page, at, page, 0, end - at);
@@ -228,7 +231,7 @@ public final class RecordReader {
                 return (raw >>> 1) ^ -(raw & 1);
             }
         }
-        throw new MalformedRecordException("a number does not end");
+        throw new MalformedRecordException("a varint is too long");
     }
 
     private long position() {
@@ -282,7 +285,7 @@ public final class RecordReader {
     }
 
     private void checkLength() throws TooLongException {
-        if (before > mostBytes) {
+        if (before > maxBytes) {
             throw new TooLongException();
         }
     }
@@ -294,7 +297,7 @@ public final class RecordReader {
         }
     }
 
-    /** Bytes as they are. */
+    /** Streams an uncompressed buffer. */
     private static final class Plain extends InputStream {
         private final ByteBuffer bytes;
 

@@ -13,13 +13,13 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over the records of a batch, for topics that demand it: keys where the topic is compacted, timestamps in range,
- * offsets without gaps. Keys and values of compressed records are skipped, not read, and no more is decompressed than {@link
- * DecompressionLimits} allow.
+ * Validates the records of a batch against the topic's rules: keys for compacted topics, timestamps in range, and
+ * offsets without gaps. It skips keys and values of compressed records, and stays within the
+ * {@link DecompressionLimits}.
  */
 final class RecordScan {
 
-    /** Kafka lists all; a client reads a thousand as well as a million, and an answer has to be bounded. */
+    /** Bounds the size of the response. Kafka reports all invalid records. */
     private static final int MAX_RECORD_ERRORS = 1000;
 
     private final AppendTerms terms;
@@ -43,7 +43,7 @@ final class RecordScan {
         return scan;
     }
 
-    /** Takes in the next record; its offset is the producer's. */
+    /** Validates the next record, which still has the producer's offset. */
     void accept(MutableRecordBatch batch, Record record) {
         LogConfig.RecordConfig rules = terms.config().records();
         if (terms.config().compaction().compacts() && !record.hasKey()) {
@@ -70,7 +70,7 @@ final class RecordScan {
         }
     }
 
-    /** What the records seen so far amount to: null if all are fine. */
+    /** Returns the rejection for the records so far, or null if all are valid. */
     @Nullable
     Rejected verdict() {
         if (errors.isEmpty()) {
@@ -87,7 +87,7 @@ final class RecordScan {
                         errors);
     }
 
-    /** Why the batch is refused, or null. */
+    /** Returns the rejection, or null if the batch is valid. */
     @Nullable
     Rejected rejected() {
         return rejected;
@@ -97,12 +97,12 @@ final class RecordScan {
         return !errors.isEmpty();
     }
 
-    /** Whether the offsets of the records rise one by one from the batch's. */
+    /** Returns true if the record offsets count up from the base offset without gaps. */
     boolean isConsecutive() {
         return consecutive;
     }
 
-    /** The greatest timestamp of a record, which the header may have misstated; ms or -1. */
+    /** Returns the greatest record timestamp, or -1. The batch header may state a wrong one. */
     long maxTimestamp() {
         return maxTimestamp;
     }

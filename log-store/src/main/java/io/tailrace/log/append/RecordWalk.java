@@ -12,10 +12,9 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through the records of one untrusted batch within {@link DecompressionLimits}. */
+/** Iterates over the records of one untrusted batch within {@link DecompressionLimits}. */
 final class RecordWalk {
 
-    /** Receives the records. */
     @FunctionalInterface
     interface Visitor {
         void accept(MutableRecordBatch batch, Record record);
@@ -24,10 +23,10 @@ final class RecordWalk {
     private RecordWalk() {}
 
     /**
-     * Shows each record to {@code visitor}.
+     * Passes each record to {@code visitor}.
      *
-     * @param skippingValues whether keys and values of compressed records need not be materialised
-     * @return null once all were shown, or why the batch cannot be read
+     * @param skippingValues whether keys and values of compressed records may be skipped
+     * @return null on success, or the rejection if the batch is unreadable
      */
     static @Nullable Rejected over(
             RecordBatchView view,
@@ -54,9 +53,8 @@ final class RecordWalk {
             }
             return null;
         } catch (RuntimeException e) {
-            // A stranger's bytes go through five decompressors, each with exceptions of its own: all mean bytes that
-            // are no
-            // records. The CRC matched, so sending them again would not help.
+            // Each decompressor throws its own exceptions for malformed input. The CRC matched, so a retry would not
+            // help.
             return Rejected.of(Errors.INVALID_RECORD, "the records of the batch cannot be read: " + e.getMessage());
         }
     }

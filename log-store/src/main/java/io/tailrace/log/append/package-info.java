@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What happens to a produced or replicated buffer before it is written: checks, conversion, and the assignment of offsets,
- * epochs and times in place. Start reading at {@code AppendPreparation}.
+ * Prepares produced and replicated batches for writing: validation, recompression, and the in-place assignment of
+ * offsets, epochs and timestamps. Start reading at {@code AppendPreparation}.
  *
  * <p>Pure and single-threaded: an instance belongs to one shard.
  */

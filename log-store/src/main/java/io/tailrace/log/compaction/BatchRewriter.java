@@ -75,7 +75,7 @@ final class BatchRewriter {
                 BatchLayout.CRC, (int) new RecordBatchView().at(bytes, 0).computeCrc());
     }
 
-    /** Returns the retained records behind room for the header. */
+    /** Returns the compressed retained records, preceded by space for the header. */
     private ByteBuffer compress(RecordCursor cursor, long baseTimestamp) {
         long maxBytes = Math.max(2L * batch.sizeInBytes(), DecompressionLimits.DEFAULT.maxHeldBytes() / 2);
         ByteBufferOutputStream bytes = new ByteBufferOutputStream(batch.sizeInBytes());

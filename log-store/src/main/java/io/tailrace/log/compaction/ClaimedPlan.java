@@ -2,8 +2,8 @@
 package io.tailrace.log.compaction;
 
 /**
- * A pass that is due, and the hold on its log.
+ * A compaction plan and the claim on its log.
  *
- * @param claim to be shown with every result
+ * @param claim must be passed to the log with every result
  */
 public record ClaimedPlan(CompactionPlan plan, CleaningClaim claim) {}

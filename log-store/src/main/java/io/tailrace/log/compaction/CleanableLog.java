@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A picture of a log as the shard thread saw it; immutable, so that a worker may look at it for as long as it takes.
+ * An immutable snapshot of a log, taken by the shard thread for a cleaner thread.
  *
- * @param directory of the partition
- * @param config of the topic
- * @param segments all but the active one, in the order of offsets
+ * @param directory the partition's directory
+ * @param config the topic's configuration
+ * @param segments the sealed segments, in offset order
  * @param bounds the offsets that limit cleaning
  * @param aborted the aborted transactions of the sealed segments, in any order
- * @param lastBatches by producer id, of all producers the log remembers
+ * @param lastBatches the last batch of each known producer, by producer id
  */
 public record CleanableLog(
         Path directory,
@@ -26,10 +26,10 @@ public record CleanableLog(
         Map<Long, LastBatch> lastBatches) {
 
     /**
-     * @param logStartOffset what lies below is going to be deleted
-     * @param firstDirtyOffset the end (exclusive) of what the last pass cleaned; 0 if there was none
-     * @param activeBaseOffset of the segment that is written
-     * @param lastStableOffset at most the high watermark: what lies above may be truncated, or is undecided
+     * @param logStartOffset records below it await deletion
+     * @param firstDirtyOffset the exclusive end of the last pass, or 0 if there was none
+     * @param activeBaseOffset the base offset of the active segment
+     * @param lastStableOffset at most the high watermark; records above it may be truncated or undecided
      */
     public record Bounds(long logStartOffset, long firstDirtyOffset, long activeBaseOffset, long lastStableOffset) {}
 

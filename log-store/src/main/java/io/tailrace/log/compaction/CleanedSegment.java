@@ -12,8 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * A segment in the making: its log is written as it comes, its indexes at the end, all under names ending in {@code .cleaned},
- * which no one reads and recovery deletes. The indexes have the layout of every segment's.
+ * Writes a cleaned segment: the batches as they arrive, and the indexes at the end. All file names end in
+ * {@code .cleaned}, so readers ignore them and recovery deletes them. The indexes have the usual layout.
  */
 final class CleanedSegment {
 
@@ -62,7 +62,7 @@ final class CleanedSegment {
     }
 
     private void index(long position) {
-        // A header that outlived its records has the time of the pass, which searches must not find.
+        // Skip empty batches: a timestamp search must not end at a batch without records.
         if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) {
             maxTimestampMs = batch.maxTimestamp();
             maxTimestampOffset = batch.lastOffset();
@@ -117,7 +117,7 @@ final class CleanedSegment {
         }
     }
 
-    /** Removes the files of a segment that is not wanted. */
+    /** Deletes the files of an unfinished segment. */
     void abandon() {
         log.close();
         SegmentSwap.discard(disk, directory, baseOffset);

@@ -14,12 +14,12 @@ public final class CleaningClaim {
 
     private final AtomicBoolean isVoid = new AtomicBoolean();
 
-    /** Once true, always true. */
+    /** Returns true if the claim was revoked, which is permanent. */
     public boolean isVoid() {
         return isVoid.get();
     }
 
-    /** The log is not what it was. */
+    /** Invalidates the claim, because the log has changed. */
     public void revoke() {
         isVoid.set(true);
     }

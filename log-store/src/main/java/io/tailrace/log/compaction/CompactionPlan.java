@@ -2,25 +2,25 @@
 package io.tailrace.log.compaction;
 
 /**
- * What a pass over a log would do.
+ * The plan for one compaction pass.
  *
- * @param log to be cleaned
- * @param firstDirtyOffset keys are collected from here
- * @param endOffset exclusive: up to here, which is where a segment ends
- * @param cleanBytes of the segments below {@code firstDirtyOffset}
- * @param dirtyBytes of the segments the keys are collected from
- * @param overdue whether a record has waited for longer than {@code max.compaction.lag.ms}
+ * @param log the log to clean
+ * @param firstDirtyOffset the first offset whose keys are collected
+ * @param endOffset the exclusive end of the pass, at a segment boundary
+ * @param cleanBytes the size of the segments below {@code firstDirtyOffset}
+ * @param dirtyBytes the size of the segments whose keys are collected
+ * @param overdue whether a record has waited longer than {@code max.compaction.lag.ms}
  */
 public record CompactionPlan(
         CleanableLog log, long firstDirtyOffset, long endOffset, long cleanBytes, long dirtyBytes, boolean overdue) {
 
-    /** The share of the log that is not cleaned yet, 0 to 1. */
+    /** Returns the uncompacted fraction of the log, from 0 to 1. */
     public double dirtyRatio() {
         long total = cleanBytes + dirtyBytes;
         return total == 0 ? 0 : (double) dirtyBytes / total;
     }
 
-    /** Whether the topic's settings ask for the pass now. */
+    /** Returns true if the topic's settings require this pass now. */
     public boolean isDue() {
         return dirtyBytes > 0
                 && (overdue || dirtyRatio() > log.config().compaction().minDirtyRatio());

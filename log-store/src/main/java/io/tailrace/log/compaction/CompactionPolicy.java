@@ -6,13 +6,12 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * Which log is cleaned next and how far; pure.
+ * Decides which log to clean next, and how far. Of the logs that are due, the dirtiest comes first.
  *
- * <p>A pass goes up to the least of: the active segment's base, the last stable offset (which the high watermark bounds: what
- * is above may be truncated, and a key must never be lost to a record that goes; KAFKA-13194, KAFKA-9133), and the first
- * segment with a record younger than {@code min.compaction.lag.ms}. It ends between two segments, so that a segment is never
- * half judged: every transaction in it is decided, and every marker replicated. Among the logs that are due, the dirtiest comes
- * first.
+ * <p>A pass stops at the active segment, the last stable offset, or the first segment with a record younger than
+ * {@code min.compaction.lag.ms}. Records above the last stable offset may still be truncated or aborted, so they must
+ * not replace older values (KAFKA-13194, KAFKA-9133). A pass ends at a segment boundary, so every transaction in a
+ * cleaned segment is decided and every marker is replicated.
  */
 public final class CompactionPolicy {
 
@@ -22,8 +21,7 @@ public final class CompactionPolicy {
         CleanableLog.Bounds bounds = log.bounds();
         long firstDirty = bounds.firstDirtyOffset();
         if (firstDirty < bounds.logStartOffset() || firstDirty > bounds.activeBaseOffset()) {
-            // The log was truncated or its start moved: nothing below the start is worth cleaning, all above may be
-            // dirty.
+            // The log was truncated or its start moved, so treat everything from the log start as dirty.
             firstDirty = bounds.logStartOffset();
         }
         long bound = Math.min(bounds.activeBaseOffset(), bounds.lastStableOffset());
@@ -48,7 +46,7 @@ public final class CompactionPolicy {
         return new CompactionPlan(log, firstDirty, end, cleanBytes, dirtyBytes, overdue);
     }
 
-    /** The dirtiest of the passes that are due; of equals the first. */
+    /** Returns the due plan with the highest dirty ratio. The first one wins a tie. */
     public static Optional<CompactionPlan> dirtiest(Collection<CompactionPlan> plans) {
         CompactionPlan best = null;
         for (CompactionPlan plan : plans) {

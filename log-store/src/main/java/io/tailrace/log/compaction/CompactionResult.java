@@ -4,22 +4,22 @@ package io.tailrace.log.compaction;
 import java.util.List;
 
 /**
- * What a finished pass made.
+ * The result of a compaction pass.
  *
- * @param replacements in the order of offsets; disjoint
- * @param cleanedTo the log's next first dirty offset, once all replacements are in place
- * @param bytesBefore of the segments that were read
- * @param bytesAfter of those that take their place
+ * @param replacements disjoint, and in offset order
+ * @param cleanedTo the log's first dirty offset once all replacements are swapped in
+ * @param bytesBefore the size of the original segments
+ * @param bytesAfter the size of the cleaned segments
  */
 public record CompactionResult(List<Replacement> replacements, long cleanedTo, long bytesBefore, long bytesAfter) {
 
     /**
-     * A cleaned segment and those it stands for.
+     * A cleaned segment and the segments that it replaces.
      *
-     * @param baseOffset of the cleaned segment: that of the first it replaces
-     * @param replaced base offsets, rising, at least one
-     * @param endOffset exclusive: that of the last it replaces
-     * @param sizeBytes of its records; may be 0
+     * @param baseOffset the base offset of the first replaced segment
+     * @param replaced the base offsets of the replaced segments, ascending; at least one
+     * @param endOffset the exclusive end offset of the last replaced segment
+     * @param sizeBytes the size of the cleaned segment; may be 0
      */
     public record Replacement(long baseOffset, List<Long> replaced, long endOffset, long sizeBytes) {
 
@@ -31,10 +31,10 @@ public record CompactionResult(List<Replacement> replacements, long cleanedTo, l
         }
 
         /**
-         * Whether the log still has all the segments replaced, and next to each other: not so if retention took some of them
-         * meanwhile, and then the cleaned segment must not bring them back.
+         * Returns true if the log still has all replaced segments, in sequence. Retention may have deleted some
+         * meanwhile, and the cleaned segment must not restore their records.
          *
-         * @param sealed the base offsets of the log's sealed segments, rising
+         * @param sealed the base offsets of the log's sealed segments, ascending
          */
         public boolean fits(List<Long> sealed) {
             int first = sealed.indexOf(baseOffset);

@@ -8,15 +8,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * One pass over one log, in steps of bounded work, so that its worker can pace it, serve other logs and stop it.
  *
- * <p>The pass has two halves. {@link NewestSearch} reads the dirty part and finds out where each key was written last. {@link SegmentRewriting} then
- * reads all segments up to there and writes what is still needed into {@code .cleaned} files. The log changes only when the shard
- * thread swaps them in ({@link SegmentSwap}); until then the pass can be dropped at any time, and a crash drops it.
+ * <p>The pass has two halves. {@link NewestSearch} reads the dirty part and finds out where each key was written last.
+ * {@link SegmentRewriting} then reads all segments up to there and writes what is still needed into {@code .cleaned}
+ * files. The log changes only when the shard thread swaps them in ({@link SegmentSwap}); until then the pass can be
+ * dropped at any time, and a crash drops it.
  *
- * <p>What holds of a cleaned log (the tests' model): every key has the same newest value as before; records that stay keep
- * their offset, their order and their bytes of key, value and headers; offsets below the log's end are never given again.
+ * <p>Invariants of a cleaned log: every key has the same newest value as before; records that stay keep their offset,
+ * their order and their bytes of key, value and headers; offsets below the log's end are never reused.
  *
- * <p>Not thread-safe; used by one worker at a time. {@link #step} throws {@code StorageException} for a failed device, a
- * source file that is gone, or a source batch that is damaged: the task is then to be closed, and the log is as it was.
+ * <p>Not thread-safe; used by one worker at a time. {@link #step} throws {@code StorageException} for a failed device,
+ * a source file that is gone, or a source batch that is damaged: the caller must then close the task, and the log is
+ * unchanged.
  */
 public final class CompactionTask implements AutoCloseable {
 
@@ -30,8 +32,8 @@ public final class CompactionTask implements AutoCloseable {
     private @Nullable CompactionResult result;
 
     /**
-     * @param map lent to the task until it is closed; its content is lost
-     * @param nowMs the clock, for delete horizons
+     * @param map used exclusively by the task until it is closed; its content is overwritten
+     * @param nowMs the current time, for delete horizons
      */
     public CompactionTask(CompactionPlan plan, Disk disk, OffsetMap map, long nowMs) {
         this.plan = plan;
@@ -41,9 +43,9 @@ public final class CompactionTask implements AutoCloseable {
     }
 
     /**
-     * Works on: reads about {@code maxBytes}, rounded up to a chunk.
+     * Processes about {@code maxBytes}, rounded up to a chunk.
      *
-     * @return whether the pass is done and {@link #result} is there
+     * @return true if the pass is done and {@link #result} is available
      */
     public boolean step(int maxBytes) {
         if (result != null) {
@@ -68,7 +70,7 @@ public final class CompactionTask implements AutoCloseable {
         return plan;
     }
 
-    /** What is to be swapped in; the files are the caller's from here on, and {@link #close} leaves them alone. */
+    /** Returns the segments to swap in. The caller now owns their files, and {@link #close} keeps them. */
     public CompactionResult result() {
         CompactionResult done = result;
         if (done == null) {
@@ -78,7 +80,7 @@ public final class CompactionTask implements AutoCloseable {
         return done;
     }
 
-    /** Ends the task. Unless {@link #result} was taken, all that it wrote is removed. */
+    /** Closes the task, and deletes its files unless {@link #result} was called. */
     @Override
     public void close() {
         search.close();

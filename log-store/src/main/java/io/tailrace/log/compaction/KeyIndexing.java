@@ -10,8 +10,8 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a log up to the end of the pass and notes the keys of its records, until there is no room for more. Records of aborted transactions are not
- * noted: they must not take an older, committed value away.
+ * Indexes the keys of a log up to the end of the pass, or until the index is full. It skips aborted records, because
+ * they must not replace an older committed value.
  */
 final class KeyIndexing {
 
@@ -26,10 +26,10 @@ final class KeyIndexing {
     private @Nullable SourceReader source;
     private boolean isCutShort;
 
-    /** Of the next batch's first record, counted from the first segment that is read. */
+    /** The ordinal of the next batch's first record, counted from the first segment that is read. */
     private long number;
 
-    /** @param fromOffset records below are not noted */
+    /** @param fromOffset the first offset to index */
     KeyIndexing(CompactionPlan plan, long fromOffset, Disk disk, KeyNotes notes, BufferSupplier buffers) {
         this.plan = plan;
         this.fromOffset = fromOffset;
@@ -49,7 +49,7 @@ final class KeyIndexing {
                 transaction -> {});
     }
 
-    /** Reads about {@code maxBytes} more; whether it is done. */
+    /** Reads about {@code maxBytes}. Returns true when indexing is done. */
     boolean step(int maxBytes) {
         int bytes = 0;
         while (bytes < maxBytes) {
@@ -73,7 +73,7 @@ final class KeyIndexing {
             bytes += chunk.remaining();
             batch.over(chunk);
             while (batch.next()) {
-                if (!takeIn()) {
+                if (!indexBatch()) {
                     isCutShort = true;
                     close();
                     pending.clear();
@@ -84,13 +84,16 @@ final class KeyIndexing {
         return pending.isEmpty();
     }
 
-    /** Whether it ended because there was no room for the next batch. */
+    /** Returns true if indexing stopped early because the index was full. */
     boolean isCutShort() {
         return isCutShort;
     }
 
-    /** False if there is no room; the batch is then not covered, even if some of its keys are noted. */
-    private boolean takeIn() {
+    /**
+     * Indexes the current batch. Returns false if the index is full; the batch then counts as not indexed, even if some
+     * keys were added.
+     */
+    private boolean indexBatch() {
         boolean discarded = trail.canDiscard(batch);
         if (!discarded && !batch.isControl() && !putKeys()) {
             return false;

@@ -3,17 +3,17 @@ package io.tailrace.log.compaction;
 
 import java.nio.ByteBuffer;
 
-/** Where {@link KeyIndexing} writes down the keys that it reads. */
+/** Receives the keys that {@link KeyIndexing} reads. */
 interface KeyNotes {
 
     /**
-     * Notes a record, whose offset and number are greater than those of all before.
+     * Adds a record's key. Offsets and ordinals must increase from call to call.
      *
-     * @param number as in {@link NewestRecords#isNewest}
-     * @return false if there is no room for it
+     * @param number the record's ordinal, as in {@link NewestRecords#isNewest}
+     * @return false if the index is full
      */
     boolean note(ByteBuffer key, long offset, long number);
 
-    /** All records below this offset (exclusive) were noted. */
+    /** Marks all records below {@code offset} as indexed. */
     void coverTo(long offset);
 }

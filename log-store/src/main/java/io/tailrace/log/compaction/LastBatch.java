@@ -4,11 +4,11 @@ package io.tailrace.log.compaction;
 import io.tailrace.log.producer.ProducerDescription;
 
 /**
- * Where the log says last what it says of a producer. That batch outlives its records, or a producer that comes back would
- * be unknown and its duplicates new.
+ * The last batch of a producer. Compaction keeps its header, or the log would forget the producer and accept its
+ * duplicates.
  *
- * @param lastOffset of the producer's last data batch, inclusive; -1 if what came last is a marker
- * @param epoch the producer's
+ * @param lastOffset the last offset of the producer's last data batch, or -1 if only a marker is known
+ * @param epoch the producer epoch
  */
 public record LastBatch(long lastOffset, short epoch) {
 
@@ -17,7 +17,8 @@ public record LastBatch(long lastOffset, short epoch) {
     }
 
     /**
-     * Whether this is the batch. By offset, not by sequence alone, which an older epoch may have used too (KAFKA-8335).
+     * Returns true if the given batch is this one. It compares offsets, because an older epoch may have used the same
+     * sequence (KAFKA-8335).
      */
     boolean is(long batchLastOffset, boolean control, short batchEpoch) {
         return lastOffset >= 0 ? batchLastOffset == lastOffset : control && batchEpoch == epoch;

@@ -3,12 +3,12 @@ package io.tailrace.log.compaction;
 
 import java.nio.ByteBuffer;
 
-/** Knows which records of a log have no newer one of their key. */
+/** Determines whether a record is the newest one with its key. */
 interface NewestRecords {
 
-    /** All records below this offset (exclusive) were looked at; those above are not to be judged. */
+    /** Returns the exclusive end of the indexed range. Records from this offset on must be retained. */
     long endOffset();
 
-    /** @param number of the record, counted from the log's first one, deleted records of a batch left out */
+    /** @param number the record's ordinal among the records that are still in the log */
     boolean isNewest(ByteBuffer key, long offset, long number);
 }

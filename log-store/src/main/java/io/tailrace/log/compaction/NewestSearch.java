@@ -9,9 +9,9 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * First half of a pass: finds out which records are the newest of their keys. The map alone will do for most logs. If it fills, all records below the
- * pass's end are noted in a file ({@link SpilledKeys}), so that one pass does for them all. If the disk has no room for that, the pass ends where the
- * map was full, and the next one goes on.
+ * The first half of a pass: finds the newest record of each key. The offset map is enough for most logs. If it fills
+ * up, the keys are spilled to a file ({@link SpilledKeys}), so that one pass still covers the log. If the disk has no
+ * space for that, the pass ends where the map filled up, and the next pass continues there.
  */
 final class NewestSearch implements AutoCloseable {
 
@@ -37,7 +37,7 @@ final class NewestSearch implements AutoCloseable {
         return new KeyIndexing(plan, plan.firstDirtyOffset(), disk, map, buffers);
     }
 
-    /** Reads about {@code maxBytes} more; what it found, once it is done. */
+    /** Reads about {@code maxBytes}. Returns the result once the search is done. */
     Optional<NewestRecords> step(int maxBytes) {
         SpilledKeys notes = spilled;
         if (notes == null) {
@@ -55,7 +55,7 @@ final class NewestSearch implements AutoCloseable {
             } else if (!isIndexed) {
                 isIndexed = indexing.step(maxBytes);
                 if (isIndexed && notes.endOffset() <= plan.firstDirtyOffset()) {
-                    goBackToMap(); // what is clean is too much already
+                    goBackToMap(); // the clean part alone exceeds the spill's capacity
                 }
             } else if (notes.step(maxBytes)) {
                 close();

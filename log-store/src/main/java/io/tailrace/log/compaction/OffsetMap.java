@@ -8,25 +8,24 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The last offset of each key of the dirty part of a log, in memory that is given once and never grows.
+ * Maps each key in the dirty part of a log to its last offset, in a fixed amount of off-heap memory.
  *
- * <p>A slot has 24 bytes: the first 16 of the key's SHA-256, and the offset. Keys themselves are not kept: they may be of any
- * length, and a map of exact keys is bounded by nothing. Two keys with equal hashes would be taken for one and the older
- * record lost. By chance that is a matter of 2^64 keys; on purpose it is not feasible either, which is why this is not MD5.
+ * <p>A slot has 24 bytes: the first 16 of the key's SHA-256, and the offset. Keys are not stored, because their size is
+ * unbounded. A hash collision would lose the older record. That takes about 2^64 keys by chance and, unlike with MD5,
+ * cannot be forced.
  *
- * <p>Off the heap, which is small. Open addressing with linear probing, filled to 9/10 at most: an unsuccessful search then looks at some fifty slots, in
- * memory order. Not thread-safe; one worker owns a map and clears it between passes.
+ * <p>It uses linear probing with a load factor of at most 0.9, where a miss scans about fifty adjacent slots. Not
+ * thread-safe; one worker owns a map and clears it between passes.
  */
 public final class OffsetMap implements KeyNotes, NewestRecords {
 
-    /** Bytes of a slot. */
     public static final int SLOT_BYTES = 24;
 
     private static final double LOAD_FACTOR = 0.9;
     private static final int LONGS = 3;
     private static final int DIGEST_BYTES = 32;
 
-    /** Three longs a slot: hash, hash, offset + 1; a third long of 0 marks a free slot. */
+    /** Three longs per slot: two for the hash, and the offset plus 1. A third long of 0 marks a free slot. */
     private final LongBuffer slots;
 
     private final int slotCount;
@@ -37,13 +36,13 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
     private int size;
     private long endOffset;
 
-    /** How much memory a map for that many keys takes; not more than {@code maxBytes}, even if it then has no room for them. */
+    /** Returns the memory that a map needs for this many keys, capped at {@code maxBytes}. */
     public static int memoryFor(long keys, int maxBytes) {
         double wanted = (keys / LOAD_FACTOR + 2) * SLOT_BYTES;
         return (int) Math.min(maxBytes, Math.ceil(wanted));
     }
 
-    /** @param memoryBytes what the map may take, off the heap; at least {@link #SLOT_BYTES} twice */
+    /** @param memoryBytes the off-heap size of the map; at least two slots */
     public OffsetMap(int memoryBytes) {
         slotCount = memoryBytes / SLOT_BYTES;
         capacity = (int) (slotCount * LOAD_FACTOR);
@@ -58,7 +57,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         }
     }
 
-    /** Forgets all keys; offsets below {@code startOffset} are not covered. */
+    /** Removes all keys, and starts a new range at {@code startOffset}. */
     public void clear(long startOffset) {
         for (int at = 2; at < slots.capacity(); at += LONGS) {
             slots.put(at, 0);
@@ -68,7 +67,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
     }
 
     /**
-     * Notes that {@code key} was written at {@code offset}, which is greater than those noted before.
+     * Maps {@code key} to {@code offset}, which must be above all earlier offsets.
      *
      * @return false if the key is new and the map is full
      */
@@ -77,7 +76,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         return put(firstHash(), secondHash(), offset);
     }
 
-    /** As {@link #put(ByteBuffer, long)}, for a key of which only the hash is known. */
+    /** Like {@link #put(ByteBuffer, long)}, but takes the key's hash. */
     boolean put(long first, long second, long offset) {
         int at = find(first, second);
         if (slots.get(at + 2) == 0) {
@@ -91,7 +90,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         return true;
     }
 
-    /** The last offset of {@code key}, or -1. */
+    /** Returns the last offset of {@code key}, or -1. */
     public long get(ByteBuffer key) {
         hash(key);
         return get(firstHash(), secondHash());
@@ -123,7 +122,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         }
     }
 
-    /** Of the last key that was {@linkplain #hash hashed}. */
+    /** Returns the first 8 bytes of the last {@linkplain #hash hash}. */
     long firstHash() {
         return hashView.getLong(0);
     }
@@ -132,7 +131,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         return hashView.getLong(8);
     }
 
-    /** Where the key's slot begins, or the free slot it would take. */
+    /** Returns the index of the key's slot, or of the free slot that it would take. */
     private int find(long first, long second) {
         int slot = (int) Math.floorMod(first ^ second, (long) slotCount);
         while (true) {
@@ -144,7 +143,6 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         }
     }
 
-    /** All keys of records below this offset (exclusive) are in the map; records above are not to be judged by it. */
     @Override
     public long endOffset() {
         return endOffset;
@@ -163,7 +161,7 @@ public final class OffsetMap implements KeyNotes, NewestRecords {
         return slotCount * SLOT_BYTES;
     }
 
-    /** How many keys fit. */
+    /** Returns the maximum number of keys. */
     public int capacity() {
         return capacity;
     }

@@ -12,10 +12,10 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
  * Decides which records of each batch stay. {@link BatchRewriter} writes the result.
  *
  * <ul>
- *   <li>A record stays if it is the newest of its key, or lies above what was looked at.
- *   <li>A tombstone stays, too, until its batch's delete horizon has passed. The horizon is set by the first pass that finds
- *       nothing else to remove it for (KIP-534), so it never moves.
- *   <li>Data of an aborted transaction goes; markers go when {@link TransactionTrail} allows it, after their horizon.
+ *   <li>A record stays if it is the newest of its key, or lies above the indexed range.
+ *   <li>A tombstone stays, too, until its batch's delete horizon has passed. The first pass that retains it sets the
+ *       horizon, which never moves (KIP-534).
+ *   <li>Aborted data is removed. Markers are removed when {@link TransactionTrail} allows it, after their horizon.
  *   <li>The last batch of each producer stays as a header without records, and so does the last batch of each cleaned
  *       segment: so that the segment ends where the next one begins, as recovery expects of a segment that is not torn.
  * </ul>
@@ -35,7 +35,7 @@ final class RetentionFilter {
     /** The number of the next batch's first record, as in {@link NewestRecords#isNewest}. */
     private long nextNumber;
 
-    /** @param segmentEnds the end offsets (exclusive) of the segments that are made */
+    /** @param segmentEnds the end offsets (exclusive) of the segments that this pass writes */
     RetentionFilter(
             CompactionPlan plan,
             NewestRecords newest,
@@ -52,7 +52,7 @@ final class RetentionFilter {
         this.newHorizonMs = nowMs + plan.log().config().compaction().deleteRetentionMs();
     }
 
-    /** Returns what stays of the next batch of the log: itself, a rewritten batch, its header, or no bytes. */
+    /** Filters the next batch. Returns the batch itself, a rewritten batch, its header, or no bytes. */
     ByteBuffer retain(RecordBatchView batch) {
         long firstNumber = nextNumber;
         nextNumber += batch.recordCount();
@@ -86,7 +86,7 @@ final class RetentionFilter {
         if (record.offset() >= newest.endOffset()) {
             return true;
         }
-        // A record without a key was written before the topic was compacted; nothing can ever replace it.
+        // Records without a key predate the topic's compaction policy, and are dropped.
         return record.hasKey()
                 && (record.hasValue() || !horizonPassed)
                 && newest.isNewest(record.key(), record.offset(), number);

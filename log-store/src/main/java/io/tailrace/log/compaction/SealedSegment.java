@@ -2,13 +2,11 @@
 package io.tailrace.log.compaction;
 
 /**
- * What the cleaner needs to know of a segment that is not written any more.
+ * The cleaner's view of a sealed segment.
  *
- * @param baseOffset names its files
- * @param endOffset exclusive: the next segment's base offset
- * @param sizeBytes of its records
- * @param firstTimestampMs greatest timestamp of its first batch; -1 if unknown
- * @param maxTimestampMs the greatest timestamp of its records; -1 if none has one
+ * @param endOffset the next segment's base offset
+ * @param firstTimestampMs the greatest timestamp of its first batch, or -1 if unknown
+ * @param maxTimestampMs the greatest timestamp of its records, or -1 if none has one
  */
 public record SealedSegment(
         long baseOffset, long endOffset, long sizeBytes, long firstTimestampMs, long maxTimestampMs) {}

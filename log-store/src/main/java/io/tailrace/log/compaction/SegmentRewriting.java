@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentRewriting {
 
-    /** Small batches are gathered, so that they do not cost a write each. */
+    /** The size of the buffer that merges small batches into one write. */
     private static final int OUTPUT_BYTES = 1 << 20;
 
     private final CompactionPlan plan;
@@ -60,7 +60,7 @@ final class SegmentRewriting {
         this.filter = new RetentionFilter(plan, newest, trail, ends, buffers, nowMs);
     }
 
-    /** Neighbours that fit into one segment before anything is removed. */
+    /** Groups adjacent segments whose combined size before cleaning fits into one segment. */
     static ArrayDeque<List<SealedSegment>> group(List<SealedSegment> segments, SegmentConfig config) {
         var groups = new ArrayDeque<List<SealedSegment>>();
         long bytes = 0;
@@ -80,7 +80,7 @@ final class SegmentRewriting {
         return groups;
     }
 
-    /** Reads about {@code maxBytes} more; whether it is done. */
+    /** Reads about {@code maxBytes}. Returns true when all segments are rewritten. */
     boolean step(int maxBytes) {
         int bytes = 0;
         while (bytes < maxBytes) {
@@ -167,7 +167,7 @@ final class SegmentRewriting {
         return new CompactionResult(replacements, cleanedTo, bytesBefore, bytesAfter);
     }
 
-    /** Removes all that was written. */
+    /** Deletes all files that this pass wrote. */
     void abandon() {
         closeSource();
         CleanedSegment unfinished = target;

@@ -15,39 +15,39 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Puts a cleaned segment into the place of those it stands for, such that a crash at any point leaves either the old segments
- * or the new one, never a mixture and never neither. Kafka's names and steps:
+ * Replaces segments with a cleaned one. A crash at any point leaves either the old segments or the new one. The steps
+ * and file names are Kafka's:
  *
  * <ol>
- *   <li>The cleaner has written and synced {@code x.log.cleaned} and its indexes. A crash: recovery deletes them.
- *   <li>{@link #commit}: the indexes are renamed to {@code .swap}, then the log. <b>The log's rename, made durable, is the
- *       point of no return</b>; until then recovery deletes what ends in {@code .swap} without its log.
- *   <li>{@link #finish}: the old segments are renamed to {@code .deleted}, the indexes to their names, and the log last. A
- *       crash: recovery finds {@code x.log.swap} and does this again.
+ *   <li>The cleaner has written and synced {@code x.log.cleaned} and its indexes. After a crash, recovery deletes them.
+ *   <li>{@link #commit}: the indexes are renamed to {@code .swap}, then the log. <b>The log's rename, made durable, is
+ *       the point of no return</b>; until then recovery deletes {@code .swap} indexes that have no log.
+ *   <li>{@link #finish}: the old segments are renamed to {@code .deleted}, the indexes to their names, and the log
+ *       last. After a crash, recovery finds {@code x.log.swap} and repeats this step.
  * </ol>
  *
- * <p>A step that is done again finds some files moved already, so every rename first looks whether there is one to rename.
- * Producer snapshots of the segments that go, but for the first, go with them.
+ * <p>Each rename skips a missing source, so steps can be repeated. The producer snapshots of the replaced segments are
+ * deleted too, except the first.
  *
- * <p>Blocking; on the shard's thread, or before the log is opened. A handful of renames and three directory syncs; the sizes
- * of the segments do not matter.
+ * <p>Blocking; on the shard's thread, or before the log is opened. A handful of renames and three directory syncs; the
+ * sizes of the segments do not matter.
  */
 public final class SegmentSwap {
 
     private SegmentSwap() {}
 
-    /** Whether a file of that name shows that a crash interrupted a cleaning or a swap. */
+    /** Returns true if the file name shows that a crash interrupted a cleaning or a swap. */
     public static boolean isUnfinished(String name) {
         return name.endsWith(SegmentFiles.CLEANED) || name.endsWith(SegmentFiles.SWAP);
     }
 
-    /** Whether the cleaned segment exists. Reopening the log removes it. */
+    /** Returns true if the cleaned segment exists. Reopening the log removes it. */
     public static boolean isReady(Disk disk, Path directory, Replacement replacement) {
         return disk.exists(directory.resolve(
                 SegmentFiles.name(replacement.baseOffset(), SegmentFiles.LOG + SegmentFiles.CLEANED)));
     }
 
-    /** {@code .cleaned} becomes {@code .swap}: from here on the replacement happens, even after a crash. */
+    /** Renames {@code .cleaned} to {@code .swap}. From then on the swap completes even after a crash. */
     public static void commit(Disk disk, Path directory, Replacement replacement) {
         if (!isReady(disk, directory, replacement)) {
             throw new IllegalStateException("there is no cleaned segment " + replacement.baseOffset());
@@ -62,9 +62,9 @@ public final class SegmentSwap {
     }
 
     /**
-     * {@code .swap} takes its place; the files of the old segments end in {@code .deleted}.
+     * Renames the old segments to {@code .deleted}, and the {@code .swap} files to their final names.
      *
-     * @return those files, to be removed at leisure
+     * @return the old files, for later deletion
      */
     public static List<Path> finish(Disk disk, Path directory, Replacement replacement) {
         return finish(disk, directory, replacement.baseOffset(), replacement.replaced());
@@ -97,7 +97,7 @@ public final class SegmentSwap {
     }
 
     /**
-     * Ends whatever a crash interrupted, before the directory's segments are listed and opened.
+     * Completes or rolls back interrupted swaps. Call it before the directory's segments are listed and opened.
      *
      * @return how many swaps were completed
      */
@@ -125,8 +125,9 @@ public final class SegmentSwap {
     }
 
     /**
-     * The segments that begin within the cleaned one. One whose records all went may begin at its end and stay: it has older
-     * values only of keys that are newer further up, and goes with the next pass.
+     * Returns the segments that start within the cleaned one. A replaced segment that lost all its records may start at
+     * the cleaned segment's end, and survive. That is harmless: its values are superseded, and the next pass removes
+     * it.
      */
     private static List<Long> covered(Disk disk, Path directory, long baseOffset, long endOffset) {
         return disk.list(directory).stream()

@@ -19,7 +19,7 @@ import java.nio.file.Path;
  */
 final class SourceReader implements AutoCloseable {
 
-    /** Few large reads; grows for a batch that is larger, and no further than a segment. */
+    /** The read size. The buffer grows for a larger batch, up to the size of the segment. */
     private static final int CHUNK_BYTES = 1 << 20;
 
     private final Path path;
@@ -35,7 +35,10 @@ final class SourceReader implements AutoCloseable {
         size = segment.sizeBytes();
     }
 
-    /** The next whole and sound batches, from position to limit; empty at the end. Valid until the next call. */
+    /**
+     * Returns the next whole, validated batches, or an empty buffer at the end. The buffer is valid until the next
+     * call.
+     */
     ByteBuffer next() {
         if (position == size) {
             return chunk.clear().limit(0);
@@ -47,7 +50,7 @@ final class SourceReader implements AutoCloseable {
             read(sizeOfFirstBatch());
             batch.over(chunk);
             if (!batch.next()) {
-                throw corrupt("no batch begins");
+                throw corrupt("invalid batch header");
             }
         }
         do {
@@ -75,7 +78,7 @@ final class SourceReader implements AutoCloseable {
                 ? -1
                 : BatchLayout.PREFIX_BYTES + (long) chunk.getInt(BatchLayout.LENGTH);
         if (length < BatchLayout.HEADER_BYTES || length > size - position) {
-            throw corrupt("no batch begins");
+            throw corrupt("invalid batch header");
         }
         return (int) length;
     }

@@ -12,29 +12,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a log that has more of them than an {@link OffsetMap} takes. Each record is noted in a file, in one of {@link #PARTS} parts by the hash of
- * its key. Then part after part goes through the map, which shows the records that have a newer one: a bit for each is all that stays in memory.
+ * Indexes more keys than an {@link OffsetMap} holds. The key hashes are written to a file, in {@link #PARTS} hash
+ * partitions. Each part then goes through the map, and only one bit per record stays in memory.
  *
- * <p>So a pass reads a log of any size twice. With the map alone, it would read the whole log once for each time that the map fills.
+ * <p>So a pass reads a log of any size twice. With the map alone, it would read the whole log each time that the map
+ * fills.
  *
- * <p>A part whose keys do not fit the map either is read several times, for a share of the keys each time.
+ * <p>A part that still overflows the map is read several times, for a share of its keys each time.
  */
 final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
 
-    private static final String NAME = "compaction-keys.tmp"; // the next start removes what ends so
+    private static final String NAME = "compaction-keys.tmp"; // recovery deletes .tmp files
 
-    /** A power of two, taken from the highest bits of a hash. */
+    /** The number of parts, a power of two. The highest bits of a hash select the part. */
     private static final int PARTS = 64;
 
     private static final int PART_SHIFT = Long.SIZE - Integer.numberOfTrailingZeros(PARTS);
 
-    /** Two longs of the key's hash, and the number of the record. */
+    /** The size of an entry: two longs of the key's hash, and the record's ordinal. */
     private static final int NOTE_BYTES = 3 * Long.BYTES;
 
-    /** What is written and read at a time. */
+    /** The size of each read and write. */
     private static final int CHUNK_BYTES = 2048 * NOTE_BYTES;
 
-    /** Notes of one part in the file. */
+    /** A range of the file with entries of one part. */
     private record Chunk(long position, int bytes) {}
 
     private static final class Part {
@@ -46,32 +47,32 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     private final Path path;
     private final SteadyFile file;
     private final OffsetMap map;
-    private final long numbersMost;
+    private final long maxRecords;
     private final Part[] parts = new Part[PARTS];
     private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
     private long fileBytes;
     private long numbers;
     private long endOffset;
 
-    /** By number, whether a record has a newer one; null while records are noted. */
+    /** One bit per record ordinal, set if the record is superseded. Null while keys are still being added. */
     private @Nullable LongBuffer outdated;
 
     private int part;
     private int nextChunk;
     private boolean isMarking;
 
-    /** Into how many shares the keys of this part are divided, a power of two, and which one is being looked at. */
+    /** The number of shares of the current part, a power of two, and the share being processed. */
     private int shares = 1;
 
     private int share;
 
-    /** @param map lent until this is closed; the bits take no more memory than it does */
+    /** @param map used exclusively until this is closed; its size also limits the size of the bit set */
     SpilledKeys(Disk disk, Path directory, OffsetMap map) {
         this.disk = disk;
         this.map = map;
         this.path = directory.resolve(NAME);
         this.file = new SteadyFile(disk.open(path, Disk.OpenMode.TRUNCATE));
-        this.numbersMost = (long) map.memoryBytes() * Byte.SIZE;
+        this.maxRecords = (long) map.memoryBytes() * Byte.SIZE;
         for (int i = 0; i < PARTS; i++) {
             parts[i] = new Part();
         }
@@ -79,7 +80,7 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
 
     @Override
     public boolean note(ByteBuffer key, long offset, long number) {
-        if (number >= numbersMost) {
+        if (number >= maxRecords) {
             return false;
         }
         map.hash(key);
@@ -107,7 +108,7 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
         noted.notes.clear();
     }
 
-    /** All records are noted: finds those that have a newer one. Reads about {@code maxBytes} of notes; whether it is done. */
+    /** Marks superseded records after all keys were added. Reads about {@code maxBytes}, and returns true when done. */
     boolean step(int maxBytes) {
         LongBuffer bits = outdated;
         if (bits == null) {
@@ -127,7 +128,7 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
             } else {
                 Chunk next = chunks.get(nextChunk++);
                 bytes += next.bytes();
-                if (!look(next, bits)) {
+                if (!scanChunk(next, bits)) {
                     shares *= 2;
                     beginShare(0);
                 }
@@ -136,7 +137,9 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
         return part == PARTS;
     }
 
-    /** A share is read twice: to learn the newest record of each key, and to mark all others. */
+    /**
+     * Starts the next scan. Each share is read twice: to find the newest record of each key, and to mark the others.
+     */
     private void nextScan() {
         nextChunk = 0;
         if (!isMarking) {
@@ -157,8 +160,8 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
         map.clear(0);
     }
 
-    /** False if the map has no room for the keys of this share. */
-    private boolean look(Chunk next, LongBuffer bits) {
+    /** Processes one chunk. Returns false if the keys of this share overflow the map. */
+    private boolean scanChunk(Chunk next, LongBuffer bits) {
         file.read(chunk.clear().limit(next.bytes()), next.position());
         chunk.flip();
         while (chunk.hasRemaining()) {
@@ -189,7 +192,7 @@ final class SpilledKeys implements KeyNotes, NewestRecords, AutoCloseable {
     public boolean isNewest(ByteBuffer key, long offset, long number) {
         LongBuffer bits = outdated;
         if (bits == null) {
-            throw new IllegalStateException("it is not known yet which records are the newest");
+            throw new IllegalStateException("the spilled keys have not been processed yet");
         }
         return number >= numbers || (bits.get((int) (number / Long.SIZE)) & (1L << number)) == 0;
     }

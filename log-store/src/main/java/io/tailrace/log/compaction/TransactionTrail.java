@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Follows the transactions of a log from its start, batch by batch, and decides which batches can be removed.
  *
- * <p>Data of an aborted transaction can go at once, as no consumer may read it. A marker can go only when no batch of its
- * transaction is left. Without an abort marker, left-over data would look committed; without a commit marker, a reader that began
- * in the middle would wait for it. Even then it waits for its delete horizon, like a tombstone, so that a lagging consumer sees
- * it (KAFKA-4529, KIP-534).
+ * <p>Data of an aborted transaction is removed at once, as no consumer may read it. A marker is removed only when no
+ * batch of its transaction is left. Without an abort marker, left-over data would look committed; without a commit
+ * marker, a reader that began in the middle would wait for it. Even then it waits for its delete horizon, like a
+ * tombstone, so that a lagging consumer sees it (KAFKA-4529, KIP-534).
  *
- * <p>The abort entries whose markers stay are what the cleaned segment's transaction index has to hold.
+ * <p>The cleaned segment's transaction index must list the aborted transactions whose markers are retained.
  */
 final class TransactionTrail {
 
@@ -42,7 +42,7 @@ final class TransactionTrail {
     private final Consumer<AbortedTransaction> kept;
 
     /**
-     * @param aborted those of the whole range that is followed
+     * @param aborted the aborted transactions of the whole range
      * @param kept receives each aborted transaction that still has data or had some removed just now
      */
     TransactionTrail(List<AbortedTransaction> aborted, Consumer<AbortedTransaction> kept) {
@@ -52,7 +52,7 @@ final class TransactionTrail {
         this.kept = kept;
     }
 
-    /** Takes in the next batch; whether it can go as far as its transaction is concerned. */
+    /** Processes the next batch. Returns true if its transaction allows it to be removed. */
     boolean canDiscard(RecordBatchView batch) {
         meetUpTo(batch.lastOffset());
         return batch.isControl() ? canDiscardMarker(batch) : isAborted(batch);

@@ -13,7 +13,7 @@ import java.util.List;
  */
 public interface Disk {
 
-    /** How {@link #open} treats a file that is, or is not, there. */
+    /** The access mode of {@link #open}, and its behaviour for missing and existing files. */
     enum OpenMode {
         /** The file must exist; writes are refused. */
         READ,
@@ -21,7 +21,7 @@ public interface Disk {
         WRITE,
         /** Read and write; created empty when missing. */
         CREATE,
-        /** Read and write; whatever was there is dropped first. */
+        /** Read and write; created when missing, and emptied otherwise. */
         TRUNCATE
     }
 
@@ -36,36 +36,39 @@ public interface Disk {
     /** Makes creations, renames and deletions inside the directory durable. Blocking; any thread. */
     void syncDirectory(Path directory);
 
-    /** The names, not paths, of what the directory holds, sorted; empty if the directory is missing. */
+    /** Returns the sorted names of the directory's entries, or an empty list if it is missing. */
     List<String> list(Path directory);
 
     /** Deletes a file or an empty directory; false if it was not there. */
     boolean delete(Path path);
 
-    /** How much of a file the device frees in 2 ms or so. */
+    /** Returns the number of bytes that the device can free in about 2 ms. */
     default int pieceBytes() {
         return 4 << 20;
     }
 
-    /** Whether a reader in this process or a backup's hard link still uses the file. True if the system cannot say. */
+    /** Returns true if a reader in this process or a backup's hard link still uses the file, or if that is unknown. */
     default boolean isShared(Path file) {
         return true;
     }
 
     boolean exists(Path path);
 
-    /** The length of a file in bytes, without opening it. */
+    /** Returns the length of a file in bytes, without opening it. */
     long size(Path file);
 
-    /** When the content of a file was last changed, milliseconds since the epoch. */
+    /** Returns the file's modification time, in milliseconds since the epoch. */
     long modifiedMs(Path file);
 
     boolean isDirectory(Path path);
 
-    /** Bytes this process may still write to the file system that holds {@code directory}. */
+    /** Returns the bytes that this process may still write to the file system that holds {@code directory}. */
     long usableBytes(Path directory);
 
-    /** How many bytes must stay free so that files can still be shortened and renamed. Most file systems need none. */
+    /**
+     * Returns how many bytes must stay free so that files can still be shortened and renamed. Most file systems need
+     * none.
+     */
     default long reservedBytes(Path directory) {
         return 0;
     }

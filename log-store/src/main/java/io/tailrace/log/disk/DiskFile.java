@@ -8,17 +8,17 @@ import java.util.Optional;
 /** An open file. Positions and lengths in bytes. Reads and {@link #sync} may come from any thread, the rest from one. */
 public interface DiskFile extends AutoCloseable {
 
-    /** The length as this process sees it, synced or not. */
+    /** Returns the file's length, including unsynced writes. */
     long size();
 
     /**
-     * Writes what remains in {@code buffers[0, count)}, in order, at {@code position}: one gathering system call where the
-     * device takes it in one. Direct buffers are not copied. Either all bytes are written, or this throws and the bytes from
+     * Writes the remaining bytes of {@code buffers[0, count)} at {@code position}, with one gathering system call if
+     * possible. Direct buffers are not copied. Either all bytes are written, or this throws and the bytes from
      * {@code position} on are undefined.
      */
     void write(ByteBuffer[] buffers, int count, long position);
 
-    /** As {@link #write(ByteBuffer[], int, long)} for one buffer. */
+    /** Like {@link #write(ByteBuffer[], int, long)} for one buffer. */
     default void write(ByteBuffer buffer, long position) {
         write(new ByteBuffer[] {buffer}, 1, position);
     }
@@ -32,10 +32,10 @@ public interface DiskFile extends AutoCloseable {
     /** Makes the bytes and the length durable (fdatasync). Blocking; any thread. Never to be retried after a failure. */
     void sync();
 
-    /** Cuts the file to {@code size} bytes; nothing happens if it is shorter. */
+    /** Truncates the file to {@code size} bytes; nothing happens if it is shorter. */
     void truncate(long size);
 
-    /** For {@code transferTo} (sendfile); empty where there is no kernel file behind this, as in a simulation. */
+    /** Returns the channel for {@code transferTo} (sendfile), or empty for a simulated file. */
     Optional<FileChannel> channel();
 
     @Override

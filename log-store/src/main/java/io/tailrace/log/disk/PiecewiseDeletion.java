@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class PiecewiseDeletion {
 
-    /** What ends so is removed when its log is opened. */
-    private static final String LEFT_TO_THE_NEXT_START = ".tmp";
+    /** Files with this suffix are deleted when their log is opened. */
+    private static final String TEMPORARY_SUFFIX = ".tmp";
 
     private final Disk disk;
 
@@ -30,12 +30,12 @@ public final class PiecewiseDeletion {
     /**
      * Deletes files and empty directories that will not be opened again, in this order. Blocking; any thread.
      *
-     * @param goesOn asked before each piece; false leaves the rest, of which one file may be cut
+     * @param keepGoing polled before each piece; false stops the deletion, which may leave one file truncated
      */
-    public void delete(List<Path> paths, BooleanSupplier goesOn) {
+    public void delete(List<Path> paths, BooleanSupplier keepGoing) {
         for (Path path : paths) {
-            Path left = isLarge(path) ? cut(path, goesOn) : path;
-            if (!goesOn.getAsBoolean()) {
+            Path left = isLarge(path) ? cut(path, keepGoing) : path;
+            if (!keepGoing.getAsBoolean()) {
                 return;
             }
             disk.delete(left);
@@ -46,20 +46,21 @@ public final class PiecewiseDeletion {
         return disk.exists(path) && !disk.isDirectory(path) && disk.size(path) > disk.pieceBytes();
     }
 
-    /** Returns the path of the remaining file. It has an unknown name, so no new reader can open it. */
-    private Path cut(Path path, BooleanSupplier goesOn) {
-        Path aside = path.resolveSibling(path.getFileName() + "." + System.nanoTime() + LEFT_TO_THE_NEXT_START);
+    /** Renames the file so that no new reader opens it, truncates it in steps, and returns its new path. */
+    private Path cut(Path path, BooleanSupplier keepGoing) {
+        Path aside = path.resolveSibling(path.getFileName() + "." + System.nanoTime() + TEMPORARY_SUFFIX);
         disk.rename(path, aside);
         if (disk.isShared(aside)) {
             return aside;
         }
-        // A power cut must not undo this, nor that its directory was renamed: a log would be back, without what is cut.
+        // Make this rename and that of the directory durable first. Otherwise a power cut could restore a log with a
+        // truncated file.
         Path directory = Objects.requireNonNull(path.getParent());
         disk.syncDirectory(directory);
         disk.syncDirectory(Objects.requireNonNull(directory.getParent()));
         try (DiskFile file = disk.open(aside, Disk.OpenMode.WRITE)) {
             for (long left = file.size() - disk.pieceBytes();
-                    left > 0 && goesOn.getAsBoolean();
+                    left > 0 && keepGoing.getAsBoolean();
                     left -= disk.pieceBytes()) {
                 long startNs = System.nanoTime();
                 file.truncate(left);

@@ -23,7 +23,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 
-/** The file system of the machine. */
+/** A {@link Disk} backed by the real file system. */
 public final class RealDisk implements Disk {
 
     /** File systems that need space for every change, even to shorten a file. */
@@ -35,10 +35,10 @@ public final class RealDisk implements Disk {
     private static final List<String> NO_SPACE =
             List.of("no space left", "quota exceeded", "not enough space on the disk", "disk quota");
 
-    /** A device of Linux that is always full. */
+    /** A Linux device on which every write fails with ENOSPC. */
     private static final Path FULL_DEVICE = Path.of("/dev/full");
 
-    /** Less than this is free on a disk that is full. */
+    /** A disk with less free space counts as full. */
     private static final long FULL_BYTES = 1 << 20;
 
     /** A link for each file that this process has open. Linux only. */
@@ -101,7 +101,7 @@ public final class RealDisk implements Disk {
         }
     }
 
-    /** Windows opens no folder, and keeps a journal of names itself. */
+    /** Does nothing on Windows, which cannot open directories and journals their entries itself. */
     @Override
     public void syncDirectory(Path directory) {
         if (File.separatorChar == '\\') {
@@ -111,7 +111,7 @@ public final class RealDisk implements Disk {
             channel.force(true);
         } catch (IOException e) {
             StorageException failure = failure("sync directory", directory, e);
-            throw failure.kind() == Kind.NO_SPACE // which is tried again, and a failed sync must not be
+            throw failure.kind() == Kind.NO_SPACE // callers retry NO_SPACE, but a failed sync must never be retried
                     ? new StorageException(Kind.IO, String.valueOf(failure.getMessage()), e)
                     : failure;
         }
@@ -150,7 +150,7 @@ public final class RealDisk implements Disk {
         try {
             return !Files.getAttribute(file, "unix:nlink").equals(1) || isOpen(file.toRealPath());
         } catch (IOException e) {
-            throw failure("ask who uses", file, e);
+            throw failure("check the users of", file, e);
         }
     }
 
@@ -162,7 +162,7 @@ public final class RealDisk implements Disk {
                         return true;
                     }
                 } catch (NoSuchFileException closed) {
-                    continue; // since the folder was read
+                    continue; // the descriptor was closed after the listing
                 }
             }
         }
@@ -179,7 +179,7 @@ public final class RealDisk implements Disk {
         try {
             return Files.size(file);
         } catch (IOException e) {
-            throw failure("ask the size of", file, e);
+            throw failure("get the size of", file, e);
         }
     }
 
@@ -188,7 +188,7 @@ public final class RealDisk implements Disk {
         try {
             return Files.getLastModifiedTime(file).toMillis();
         } catch (IOException e) {
-            throw failure("ask the time of", file, e);
+            throw failure("get the modification time of", file, e);
         }
     }
 
@@ -213,13 +213,17 @@ public final class RealDisk implements Disk {
         }
     }
 
-    /** The failure of something that needs no space. */
+    /** Translates the failure of an operation that needs no disk space. */
     static StorageException failure(String what, Path path, IOException cause) {
-        Kind kind = cause instanceof NoSuchFileException ? Kind.NOT_FOUND : saysFull(cause) ? Kind.NO_SPACE : Kind.IO;
+        Kind kind =
+                cause instanceof NoSuchFileException ? Kind.NOT_FOUND : reportsNoSpace(cause) ? Kind.NO_SPACE : Kind.IO;
         return new StorageException(kind, "cannot " + what + " " + path + ": " + cause.getMessage(), cause);
     }
 
-    /** The failure of something that needs space. If the system's text does not say that there is none, as for quotas in some languages, the file system does. */
+    /**
+     * Translates the failure of an operation that needs disk space. It also checks the free space, because the system's
+     * message may not be recognized, as with localized quota errors.
+     */
     static StorageException failureToGrow(String what, Path path, IOException cause) {
         StorageException failure = failure(what, path, cause);
         return failure.kind() == Kind.IO && hasNoSpace(path)
@@ -228,10 +232,10 @@ public final class RealDisk implements Disk {
     }
 
     /**
-     * The JDK has neither a type nor a number for a full disk, only the system's text, which may be in any language. So it is compared with the text of a
-     * device that is always full, too.
+     * Returns true if the exception reports a full disk. The JDK exposes only the system's message, which may be
+     * localized. So the message is also compared with that of {@code /dev/full}.
      */
-    private static boolean saysFull(IOException cause) {
+    private static boolean reportsNoSpace(IOException cause) {
         String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
         return NO_SPACE.stream().anyMatch(text::contains) || text.contains(textOfFullDevice());
     }
@@ -247,7 +251,7 @@ public final class RealDisk implements Disk {
         return NO_SPACE.getFirst();
     }
 
-    /** A disk that does not answer has failed, and is not full. */
+    /** Returns true if the file system is full. One that cannot be queried counts as failed instead. */
     private static boolean hasNoSpace(Path path) {
         Path there = path.toAbsolutePath();
         while (there.getParent() != null && !Files.exists(there)) {

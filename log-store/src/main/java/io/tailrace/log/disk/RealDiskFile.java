@@ -12,10 +12,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * A file behind a {@link FileChannel}.
+ * A file backed by a {@link FileChannel}.
  *
- * <p>A gathering write needs the channel's own position ({@code pwritev} has no face in the JDK): the position is the shard
- * thread's, which alone writes; reads and {@code transferTo} name theirs and do not disturb it.
+ * <p>Gathering writes use the channel's position, because the JDK does not expose {@code pwritev}. Only the shard
+ * thread writes. Reads and {@code transferTo} pass explicit positions, so they do not interfere.
  */
 final class RealDiskFile implements DiskFile {
 
@@ -33,7 +33,7 @@ final class RealDiskFile implements DiskFile {
         try {
             return channel.size();
         } catch (IOException e) {
-            throw RealDisk.failure("ask the size of", path, e);
+            throw RealDisk.failure("get the size of", path, e);
         }
     }
 

@@ -28,7 +28,7 @@ public final class SharedFile {
     @SuppressWarnings("FieldMayBeFinal") // changed through REFERENCES
     private volatile int references = 1;
 
-    /** Takes over {@code file}; the caller holds the first reference. */
+    /** Takes ownership of {@code file}; the caller holds the first reference. */
     public SharedFile(DiskFile file) {
         this.file = file;
     }
@@ -37,7 +37,7 @@ public final class SharedFile {
         return file;
     }
 
-    /** Adds a reference; the caller must already hold one. */
+    /** Adds a reference. The caller must already hold one. */
     public SharedFile retain() {
         int before = (int) REFERENCES.getAndAdd(this, 1);
         if (before <= 0) {
@@ -46,7 +46,7 @@ public final class SharedFile {
         return this;
     }
 
-    /** Gives a reference back; the last one closes the file. */
+    /** Releases a reference. The last release closes the file. */
     public void release() {
         int before = (int) REFERENCES.getAndAdd(this, -1);
         if (before <= 0) {
@@ -57,7 +57,7 @@ public final class SharedFile {
         }
     }
 
-    /** How many hold this file; for tests. */
+    /** Returns the reference count, for tests. */
     public int references() {
         return references;
     }

@@ -10,18 +10,18 @@ import java.nio.ByteBuffer;
  */
 public final class SteadyFile implements AutoCloseable {
 
-    /** On its way within 3 ms or so. */
+    /** The bytes between two syncs. A device writes them in about 3 ms. */
     static final int PIECE_BYTES = 1 << 20;
 
     private final DiskFile file;
     private long unsyncedBytes;
 
-    /** Takes over {@code file}. */
+    /** Takes ownership of {@code file}. */
     public SteadyFile(DiskFile file) {
         this.file = file;
     }
 
-    /** As {@link DiskFile#write(ByteBuffer, long)}; may sync. */
+    /** Like {@link DiskFile#write(ByteBuffer, long)}; may sync. */
     public void write(ByteBuffer bytes, long position) {
         unsyncedBytes += bytes.remaining();
         file.write(bytes, position);
@@ -30,12 +30,10 @@ public final class SteadyFile implements AutoCloseable {
         }
     }
 
-    /** As {@link DiskFile#read}. */
     public int read(ByteBuffer target, long position) {
         return file.read(target, position);
     }
 
-    /** As {@link DiskFile#sync}. */
     public void sync() {
         file.sync();
         unsyncedBytes = 0;

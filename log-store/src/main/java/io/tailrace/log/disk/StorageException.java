@@ -3,21 +3,21 @@ package io.tailrace.log.disk;
 
 import java.io.Serial;
 
-/** The device or the file system failed, or what it gave back is not what was written. */
+/** Thrown when the device or file system fails, or returns corrupt data. */
 public final class StorageException extends RuntimeException {
 
     @Serial
     private static final long serialVersionUID = 1L;
 
-    /** What failed; {@link #NO_SPACE} and {@link #NOT_FOUND} say nothing about the health of the device. */
+    /** The kind of failure. {@link #NO_SPACE} and {@link #NOT_FOUND} do not indicate a faulty device. */
     public enum Kind {
         /** The file system or the quota is full. */
         NO_SPACE,
-        /** The file or directory is not there. */
+        /** The file or directory does not exist. */
         NOT_FOUND,
-        /** Bytes are there but fail their check. */
+        /** Stored data failed validation. */
         CORRUPT,
-        /** Anything else: the device is not to be trusted with another write. */
+        /** Any other failure. The device must not be written again. */
         IO
     }
 

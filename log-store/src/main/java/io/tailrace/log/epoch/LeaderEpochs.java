@@ -10,17 +10,17 @@ import java.util.List;
 /**
  * The history of leader epochs of one log: which epoch began at which offset (KIP-101, KIP-279, KIP-320).
  *
- * <p>Two replicas may hold different records at the same offset only if different leaders wrote them. So a follower never
- * truncates to its high watermark; it asks the leader where the follower's last epoch ends, and the leader answers with
- * the largest epoch it knows that is not above it, and that epoch's end. If that is another epoch than the one asked for,
- * the follower asks again with the largest epoch it has itself below the answer, until they meet.
+ * <p>Two replicas may hold different records at the same offset only if different leaders wrote them. So a follower
+ * never truncates to its high watermark; it asks the leader where the follower's last epoch ends, and the leader
+ * answers with the largest epoch it knows that is not above it, and that epoch's end. If that is another epoch than the
+ * one asked for, the follower asks again with the largest epoch it has itself below the answer, until they meet.
  *
- * <p>Invariant: epochs and start offsets both rise strictly from entry to entry. An entry that would break this proves the
- * later ones wrong (their records were truncated), so {@link #assign} removes them.
+ * <p>Invariant: epochs and start offsets both rise strictly from entry to entry. An entry that would break this means
+ * that later entries were truncated, so {@link #assign} removes those.
  *
- * <p>Rules from Kafka's bugs: an epoch is assigned when its leader is elected, before its first record (KAFKA-7415). Epoch 0 is
- * an epoch (KAFKA-10432). The history is cleaned even when truncation removed no byte (KAFKA-10706). If a mutator returns true,
- * the caller must write {@link #checkpoint} durably before acting on it.
+ * <p>Rules from Kafka's bugs: an epoch is assigned when its leader is elected, before its first record (KAFKA-7415).
+ * Epoch 0 is an epoch (KAFKA-10432). The history is cleaned even when truncation removed no byte (KAFKA-10706). If a
+ * mutator returns true, the caller must write {@link #checkpoint} durably before acting on it.
  *
  * <p>The checkpoint is a text file, line for line that of Kafka's {@code leader-epoch-checkpoint}:
  *
@@ -35,7 +35,7 @@ public final class LeaderEpochs {
 
     private static final int VERSION = 0;
 
-    // Two arrays of one length, as small as they can be: there may be ten thousands of logs, most with one epoch.
+    // Parallel arrays without spare capacity, because there may be tens of thousands of logs, most with one epoch.
     private int[] epochs = {};
     private long[] starts = {};
 
@@ -47,8 +47,8 @@ public final class LeaderEpochs {
     }
 
     /**
-     * Notes that {@code epoch} starts at {@code startOffset}: at election with the log end offset, and for every batch a
-     * follower appends with the batch's base offset. An epoch that is known already keeps its start.
+     * Records that {@code epoch} starts at {@code startOffset}: at election with the log end offset, and for every
+     * batch a follower appends with the batch's base offset. An epoch that is known already keeps its start.
      *
      * @return whether the history changed
      */
@@ -58,7 +58,7 @@ public final class LeaderEpochs {
             return false;
         }
         var entry = new EpochStart(epoch, startOffset);
-        // Epochs never fall along a log: a record of this epoch here proves that later epochs had none before it.
+        // Epochs never decrease along a log, so later epochs cannot have records before this offset.
         int kept = countUpTo(epoch);
         if (kept > 0 && epochs[kept - 1] == epoch && starts[kept - 1] <= startOffset) {
             keep(0, kept);
@@ -73,7 +73,7 @@ public final class LeaderEpochs {
         return true;
     }
 
-    /** How many epochs are at most {@code epoch}. */
+    /** Returns the number of epochs that are at most {@code epoch}. */
     private int countUpTo(int epoch) {
         int at = Arrays.binarySearch(epochs, epoch);
         return at >= 0 ? at + 1 : -at - 1;
@@ -84,24 +84,24 @@ public final class LeaderEpochs {
         starts = Arrays.copyOfRange(starts, from, to);
     }
 
-    /** The epoch of the last leader known, or -1. */
+    /** Returns the latest known epoch, or -1. */
     public int latestEpoch() {
         return isEmpty() ? EpochEnd.UNDEFINED_EPOCH : epochs[epochs.length - 1];
     }
 
-    /** The largest known epoch below {@code epoch}, or -1: where a follower goes on asking (KIP-279). */
+    /** Returns the largest known epoch below {@code epoch}, or -1. A follower queries it next (KIP-279). */
     public int previousEpoch(int epoch) {
         int below = countUpTo(epoch - 1);
         return below == 0 ? EpochEnd.UNDEFINED_EPOCH : epochs[below - 1];
     }
 
-    /** The start of {@code epoch}, or -1 if it is not known. */
+    /** Returns the start offset of {@code epoch}, or -1 if it is not known. */
     public long startOffset(int epoch) {
         int at = Arrays.binarySearch(epochs, epoch);
         return at < 0 ? EpochEnd.UNDEFINED_OFFSET : starts[at];
     }
 
-    /** The epoch that wrote {@code offset}, or -1 if the offset lies before the history. */
+    /** Returns the epoch that wrote {@code offset}, or -1 if the offset lies before the history. */
     public int epochAt(long offset) {
         for (int at = epochs.length - 1; at >= 0; at--) {
             if (starts[at] <= offset) {
@@ -112,11 +112,11 @@ public final class LeaderEpochs {
     }
 
     /**
-     * The largest epoch that is not above {@code epoch}, and where it ends.
+     * Returns the largest epoch that is not above {@code epoch}, and its end offset.
      *
-     * <p>The latest epoch ends at the log's end. An epoch above the latest is not known here: {@link EpochEnd#UNDEFINED}.
-     * An epoch older than the history answers itself with the start of the oldest epoch known: all the asker has from then
-     * is suspect beyond that offset.
+     * <p>The latest epoch ends at the log end offset. A higher epoch gives {@link EpochEnd#UNDEFINED}. An epoch older
+     * than the history is returned with the start of the oldest known epoch, because the follower may diverge from
+     * there on.
      */
     public EpochEnd endOffsetFor(int epoch, long logEndOffset) {
         if (epoch < 0 || epoch > latestEpoch()) {
@@ -130,7 +130,7 @@ public final class LeaderEpochs {
     }
 
     /**
-     * Forgets all epochs that start at or after {@code endOffset}, the log's new end.
+     * Removes all epochs that start at or after {@code endOffset}, the log's new end.
      *
      * @return whether the history changed
      */
@@ -147,8 +147,8 @@ public final class LeaderEpochs {
     }
 
     /**
-     * Forgets all epochs that end at or before {@code startOffset}, the log's new start; the epoch that spans it now begins
-     * there.
+     * Removes all epochs that end at or before {@code startOffset}, the log's new start; the epoch that spans it now
+     * begins there.
      *
      * @return whether the history changed
      */
@@ -165,7 +165,7 @@ public final class LeaderEpochs {
         return true;
     }
 
-    /** Forgets everything, as when the log restarts at another offset. */
+    /** Removes all epochs, as when the log restarts at another offset. */
     public boolean clear() {
         boolean changed = !isEmpty();
         keep(0, 0);
@@ -176,7 +176,7 @@ public final class LeaderEpochs {
         return epochs.length == 0;
     }
 
-    /** The history in rising order; a copy. */
+    /** Returns a copy of the history, in ascending order. */
     public List<EpochStart> entries() {
         var entries = new ArrayList<EpochStart>(epochs.length);
         for (int at = 0; at < epochs.length; at++) {
@@ -185,7 +185,7 @@ public final class LeaderEpochs {
         return entries;
     }
 
-    /** The text of the checkpoint file, to be written durably (new file, sync, rename, sync the directory). */
+    /** Returns the text of the checkpoint file, to be written durably (new file, sync, rename, sync the directory). */
     public byte[] checkpoint() {
         var text = new StringBuilder()
                 .append(VERSION)
@@ -199,9 +199,9 @@ public final class LeaderEpochs {
     }
 
     /**
-     * Reads what {@link #checkpoint} (or Kafka) wrote.
+     * Parses a checkpoint written by {@link #checkpoint} or by Kafka.
      *
-     * @throws MalformedCheckpointException if the text is torn or no checkpoint; the history can then be rebuilt from the
+     * @throws MalformedCheckpointException if the text is torn or malformed; the history can then be rebuilt from the
      *     batches of the log
      */
     public static LeaderEpochs fromCheckpoint(byte[] bytes) throws MalformedCheckpointException {
@@ -215,7 +215,7 @@ public final class LeaderEpochs {
         long count = number(lines.get(1));
         if (count != lines.size() - 2) {
             throw new MalformedCheckpointException(
-                    count + " entries are declared, " + (lines.size() - 2) + " are there");
+                    count + " entries are declared, " + (lines.size() - 2) + " were found");
         }
         var entries = new ArrayList<EpochStart>();
         for (String line : lines.subList(2, lines.size())) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.epoch;
 
-/** A checkpoint file that cannot be read: torn, of another version, or no checkpoint at all. */
+/** Thrown when a checkpoint file is torn, malformed or of an unknown version. */
 public final class MalformedCheckpointException extends Exception {
 
     public MalformedCheckpointException(String message) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Which leader epoch wrote which offsets, and how two replicas find the offset where their logs diverge. Start reading at
+ * Tracks the offsets of each leader epoch, so that replicas can find where their logs diverge. Start reading at
  * {@code LeaderEpochs}.
  *
  * <p>Pure and single-threaded: the shard that owns the log owns its history.

@@ -23,20 +23,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * One shard's journal in one log directory.
  *
- * <p>The trouble: a batch counts when it is synced, and a producer spread over 2,000 partitions touches 2,000 files a turn. A
- * sync of a file that has grown also waits for the file system's own journal. So the turn's small appends are written here a
- * second time, one after the other, with one gathering write over bytes that exist already; one sync of this one file makes all
- * of them count. The segments get the same bytes without a sync, and readers read them there.
+ * <p>A batch is acknowledged only after a sync, and a producer with 2,000 partitions would need 2,000 syncs per turn.
+ * Syncing a file that has grown also waits for the file system's own journal. So small appends are also written here,
+ * with one gathering write into a preallocated file, and one sync makes them all durable. The segments get the same
+ * bytes without a sync, and serve all reads.
  *
- * <p>Two files take turns. When one is full, its partitions' segments are synced in the background, and once all are the file is
- * free to be written over. If the other is still full by then, the turn goes the direct way, as if there were no journal.
+ * <p>Two files alternate. When one is full, the segments of its logs are synced in the background, and then it can be
+ * overwritten. While both are full, appends bypass the journal. The journals of earlier starts count as one more full
+ * file ({@link #inherit}).
  *
- * <p>What earlier starts left counts as one more full file ({@link #inherit}) until the segments of all its logs are synced.
- *
- * <p>Recovery ({@link JournalFiles}) appends what a log's segments lack. That is right only if the log has nothing between its
- * segments' synced end and its first entry here: the log sees to that, by going the direct way until a sync has covered
- * everything that did. A log that is cut first syncs its segments and then notes the sequence up to which entries no longer
- * concern it.
+ * <p>Recovery ({@link JournalFiles}) appends the entries that a log's segments lack. This requires no gap between the
+ * segments' synced end and the log's first entry. So a log that bypassed the journal keeps doing so until those writes
+ * are synced. Before a truncation, a log syncs its segments and records the sequence up to which its entries are
+ * invalid.
  *
  * @param <L> the type that identifies a log
  */
@@ -44,19 +43,22 @@ public final class Journal<L> {
 
     private static final int FILES = 2;
 
-    /** In so many pieces the segments of a file's logs are synced, if it fills slowly. */
-    private static final int PIECES = 8;
+    /** If a file fills slowly, the segments of its logs are synced in this many rounds. */
+    private static final int SYNC_ROUNDS = 8;
 
-    /** Least time from one piece to the next. */
-    private static final long PIECE_MS = 250;
+    /** The minimum time between two rounds. */
+    private static final long MIN_ROUND_INTERVAL_MS = 250;
 
-    /** A piece has this part of a file for each log at least. With less, it is the number of syncs that costs, and pieces have more of them. */
-    private static final int PARTS_FOR_A_LOG = 512;
+    /**
+     * A round needs at least 1/512 of a file per log. Below that the number of syncs dominates the cost, and rounds add
+     * syncs.
+     */
+    private static final int BYTES_PER_LOG_DIVISOR = 512;
 
     private static final int ZEROS_BYTES = 1 << 20;
 
     private enum State {
-        /** No file yet, or one that is being filled with zeros. */
+        /** The file does not exist yet, or is being filled with zeros. */
         UNPREPARED,
         FREE,
         ACTIVE,
@@ -78,11 +80,11 @@ public final class Journal<L> {
     }
 
     /** A log with entries in the files of an earlier start. */
-    private static final class Heir {
+    private static final class InheritedLog {
         private final Runnable released;
         private long endOffset = Long.MAX_VALUE;
 
-        Heir(Runnable released) {
+        InheritedLog(Runnable released) {
             this.released = released;
         }
     }
@@ -90,8 +92,8 @@ public final class Journal<L> {
     private final Disk disk;
     private final Path directory;
     private final JournalPolicy policy;
-    private final Map<L, Heir> heirs = new LinkedHashMap<>();
-    /** Those of them that have taken in their entries, and whose segments are to be synced. */
+    private final Map<L, InheritedLog> inherited = new LinkedHashMap<>();
+    /** The inherited logs that have replayed their entries, and whose segments need a sync. */
     private final Set<L> recovered = new LinkedHashSet<>();
 
     private final List<Slot> slots = new ArrayList<>();
@@ -101,13 +103,14 @@ public final class Journal<L> {
     private long nextSequence;
     private @Nullable Slot active;
 
-    /** Where the active file was, and when, as segments were last to be synced. */
-    private int pieceStart;
+    /** The active file's position and the time at the last round of segment syncs. */
+    private int roundStart;
 
-    private long pieceMs;
+    private long roundMs;
     private boolean isWanted;
     private boolean preparing;
-    // Written by the sync thread, read by the shard's once the ticket is back: the hand-over orders the two.
+    // Written by the sync thread, and read by the shard thread after the ticket returns. The handoff establishes
+    // happens-before.
     private boolean filled;
 
     public Journal(Disk disk, Path directory, int shard, long firstSequence, JournalPolicy policy) {
@@ -120,7 +123,7 @@ public final class Journal<L> {
         }
     }
 
-    /** What one log has for this turn. */
+    /** The batches that one log appends in this turn. */
     public record Append<L>(
             L log,
             Uuid topicId,
@@ -130,7 +133,7 @@ public final class Journal<L> {
             List<ByteBuffer> batches,
             int bytes) {}
 
-    /** The sequence of the last entry written. */
+    /** Returns the sequence of the last entry written. */
     public long lastSequence() {
         return nextSequence - 1;
     }
@@ -140,9 +143,9 @@ public final class Journal<L> {
     }
 
     /**
-     * The work that makes the files, to be done by a sync thread; then {@link #prepared}. Those of an earlier start are used again. Else
-     * zeros are written, so that later writes change neither the length nor the layout of the file, and syncing them is cheap. On a
-     * full disk there is no journal.
+     * Returns the task that creates the files. Run it on a sync thread, then call {@link #prepared}. It reuses spare
+     * files or writes zeros, so that later writes change no file metadata and sync quickly. On a full disk the journal
+     * stays off.
      */
     public Runnable preparation() {
         List<Path> paths = slots.stream().map(slot -> slot.path).toList();
@@ -177,17 +180,17 @@ public final class Journal<L> {
     }
 
     /**
-     * Whether the caller must create the files now: an append needed them, and no other caller has claimed the work. So a node
-     * that gets no writes fills no files with zeros. A node that recovers from a crash soon reuses the files that it recovers
-     * from.
+     * Returns true if the caller must create the files now: an append needed them, and no other caller has claimed the
+     * work. So a node that gets no writes fills no files with zeros. A node that recovers from a crash soon reuses the
+     * files that it recovers from.
      */
     public boolean claimPreparation() {
-        boolean claimed = policy.isOn() && isWanted && !preparing && heirs.isEmpty();
+        boolean claimed = policy.isOn() && isWanted && !preparing && inherited.isEmpty();
         preparing |= claimed;
         return claimed;
     }
 
-    /** The preparation has been done. */
+    /** Opens the files after {@link #preparation} has run. */
     public void prepared() {
         if (!filled) {
             return;
@@ -198,7 +201,7 @@ public final class Journal<L> {
         }
     }
 
-    /** Whether that many more bytes, in that many entries, can be taken now. May retire the active file. */
+    /** Returns true if entries of this total size fit now. May switch to the other file. */
     public boolean hasRoom(long bytes, int entries) {
         isWanted = true;
         long needed = bytes + (long) entries * JournalEntry.HEADER_BYTES;
@@ -217,7 +220,7 @@ public final class Journal<L> {
                 other.state = State.ACTIVE;
                 other.position = 0;
                 active = other;
-                pieceStart = 0;
+                roundStart = 0;
                 return true;
             }
         }
@@ -225,15 +228,16 @@ public final class Journal<L> {
     }
 
     /**
-     * Writes the appends, for which there is room, with one gathering write. Their buffers are read from 0 to limit and rewound.
+     * Writes the appends with one gathering write. Call {@link #hasRoom} first. Their buffers are read from 0 to limit
+     * and rewound.
      *
-     * @throws StorageException if the write fails; entries may be on disk all the same. Lack of space is possible, too: a file system that copies on write,
-     *     or has a snapshot, needs new blocks for bytes that are there
+     * @throws StorageException if the write fails; entries may be on disk anyway. Lack of space is possible, too: a
+     *     file system that copies on write, or has a snapshot, needs new blocks even to overwrite
      */
     public void write(List<Append<L>> appends) {
         Slot slot = active;
         if (slot == null || slot.file == null) {
-            throw new IllegalStateException("no room was asked for");
+            throw new IllegalStateException("hasRoom must be called before write");
         }
         int buffers = 0;
         for (Append<L> append : appends) {
@@ -264,7 +268,7 @@ public final class Journal<L> {
         try {
             slot.file.file().write(gather, count, slot.position);
         } catch (StorageException e) {
-            slot.state = State.FULL; // entries behind a gap would not be read
+            slot.state = State.FULL; // recovery would not read entries after a gap
             active = null;
             throw e;
         } finally {
@@ -283,7 +287,7 @@ public final class Journal<L> {
         }
     }
 
-    /** The files written since the last call, each with a reference for the taker. */
+    /** Returns the files written since the last call. The caller must release them. */
     public List<SharedFile> drain() {
         List<SharedFile> files = new ArrayList<>(0);
         for (Slot slot : slots) {
@@ -297,32 +301,36 @@ public final class Journal<L> {
     }
 
     /**
-     * The files of an earlier start have entries of the log.
+     * Registers a log that has entries in the journal of an earlier start.
      *
-     * @param released runs once, when the log needs them no more
+     * @param released runs once, when the log no longer needs those entries
      */
     public void inherit(L log, Runnable released) {
-        heirs.put(log, new Heir(released));
+        inherited.put(log, new InheritedLog(released));
     }
 
-    /** The log has taken in its entries, and no longer needs them once its segments are synced up to {@code endOffset}. */
+    /**
+     * Records that the log has replayed its old entries. It needs them until its segments are synced up to
+     * {@code endOffset}.
+     */
     public void recovered(L log, long endOffset) {
-        Heir heir = heirs.get(log);
-        if (heir != null) {
-            heir.endOffset = endOffset;
+        InheritedLog inheritedLog = inherited.get(log);
+        if (inheritedLog != null) {
+            inheritedLog.endOffset = endOffset;
             recovered.add(log);
         }
     }
 
-    /** The log will not take in its entries, or not sync its segments, before the next start, to which they are left. */
+    /** Stops tracking a log that cannot replay or sync its old entries. They are kept for the next start. */
     public void abandon(L log) {
-        heirs.remove(log);
+        inherited.remove(log);
         recovered.remove(log);
     }
 
     /**
-     * The logs whose segments are to be synced: a full file waits for them; or, now and then, the active one will. All of a file at once would keep the
-     * disk busy for as long as appends then wait for it. A file that is full in a moment is synced at once all the same, as that takes less CPU.
+     * Returns the logs whose segments should be synced now: those of a full file, and periodically those of the active
+     * file. Syncing a whole file's logs at once would delay appends. A file that fills quickly is still synced at once,
+     * which takes less CPU.
      */
     public Set<L> awaited(long nowMs) {
         Set<L> awaited = new LinkedHashSet<>(recovered);
@@ -333,42 +341,44 @@ public final class Journal<L> {
         }
         Slot slot = active;
         if (slot != null) {
-            int bytes = slot.position - pieceStart;
-            boolean isPiece = bytes >= policy.fileBytes() / PIECES
-                    && bytes >= (long) slot.coverage.size() * policy.fileBytes() / PARTS_FOR_A_LOG
-                    && nowMs - pieceMs >= PIECE_MS;
-            if (isPiece) {
+            int bytes = slot.position - roundStart;
+            boolean isRoundDue = bytes >= policy.fileBytes() / SYNC_ROUNDS
+                    && bytes >= (long) slot.coverage.size() * policy.fileBytes() / BYTES_PER_LOG_DIVISOR
+                    && nowMs - roundMs >= MIN_ROUND_INTERVAL_MS;
+            if (isRoundDue) {
                 awaited.addAll(slot.coverage.keySet());
             }
-            if (isPiece || !awaited.isEmpty()) {
-                pieceStart = slot.position;
-                pieceMs = nowMs;
+            if (isRoundDue || !awaited.isEmpty()) {
+                roundStart = slot.position;
+                roundMs = nowMs;
             }
         }
         return awaited;
     }
 
-    /** All logs with entries in any file. */
+    /** Returns all logs with entries in any file. */
     public Set<L> covered() {
         Set<L> covered = new LinkedHashSet<>(recovered);
         slots.forEach(slot -> covered.addAll(slot.coverage.keySet()));
         return covered;
     }
 
-    /** What there is of the log no longer matters: it was deleted, or cut with a note of it. */
+    /** Ignores the log's entries, because it was deleted or has a truncation note. */
     public void forget(L log) {
         slots.forEach(slot -> slot.coverage.remove(log));
         release();
         synced(log, Long.MAX_VALUE);
     }
 
-    /** The log's segments are synced up to {@code endOffset}; frees the files that wait for no one else. */
+    /**
+     * Records that the log's segments are synced up to {@code endOffset}, and frees files that are no longer needed.
+     */
     public void synced(L log, long endOffset) {
-        Heir heir = heirs.get(log);
-        if (heir != null && heir.endOffset <= endOffset) {
-            heirs.remove(log);
+        InheritedLog inheritedLog = inherited.get(log);
+        if (inheritedLog != null && inheritedLog.endOffset <= endOffset) {
+            inherited.remove(log);
             recovered.remove(log);
-            heir.released.run();
+            inheritedLog.released.run();
         }
         for (Slot slot : slots) {
             Long awaited = slot.coverage.get(log);
@@ -379,7 +389,7 @@ public final class Journal<L> {
         release();
     }
 
-    /** Frees the full files that wait for no one. */
+    /** Frees the full files whose logs are all synced. */
     private void release() {
         for (Slot slot : slots) {
             if (slot.state == State.FULL && slot.coverage.isEmpty()) {
@@ -391,7 +401,7 @@ public final class Journal<L> {
     /**
      * Closes the files.
      *
-     * @param isDone whether all segments are synced, so that what the files hold is void
+     * @param isDone whether all segments are synced, so that the entries are obsolete
      */
     public void close(boolean isDone) {
         for (Slot slot : slots) {

@@ -8,7 +8,8 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What one turn appended to one partition. Its batches stay on disk until they are asked for: mostly the segments have them. Big-endian:
+ * The batches that one turn appended to one partition. They are read lazily, as the segments usually have them.
+ * Big-endian:
  *
  * <pre>
  *  at  size  field
@@ -22,19 +23,19 @@ import org.apache.kafka.common.Uuid;
  *  52     -  the record batches, as in the segment
  * </pre>
  *
- * <p>Files are overwritten in place when all their content is synced in segments. The sequence distinguishes a new entry from the
- * remains of an earlier lap.
+ * <p>Files are overwritten in place when all their content is synced in segments. The sequence distinguishes a new
+ * entry from the remains of an earlier lap.
  *
  * @param source reads the batches
  */
 public record JournalEntry(
         long sequence, Uuid topicId, int partition, long startOffset, long endOffset, Source source) {
 
-    /** Where the bytes of an entry are. */
+    /** Reads the batches of an entry on demand. */
     @FunctionalInterface
     interface Source {
 
-        /** The record batches, from position 0 to limit. */
+        /** Returns the record batches, from position 0 to limit. */
         ByteBuffer read();
     }
 
@@ -43,7 +44,7 @@ public record JournalEntry(
     private static final int CRC_AT = 4;
     private static final int SEQUENCE_AT = 8;
 
-    /** The batches that do not lie below {@code offset}, from position 0 to limit. */
+    /** Returns the batches whose base offset is at least {@code offset}. */
     public ByteBuffer batchesFrom(long offset) {
         ByteBuffer batches = source.read();
         RecordBatchView view = new RecordBatchView().over(batches);
@@ -81,8 +82,11 @@ public record JournalEntry(
         header.putInt(start + CRC_AT, (int) crc.getValue());
     }
 
-    /** The length of the sound entry with at least that sequence at the position; 0 if there is none. */
-    static int soundLength(ByteBuffer file, int position, long minSequence, CRC32C crc) {
+    /**
+     * Returns the length of the entry at {@code position}, or 0 if it is invalid or its sequence is below
+     * {@code minSequence}.
+     */
+    static int validLength(ByteBuffer file, int position, long minSequence, CRC32C crc) {
         if (file.limit() - position < HEADER_BYTES) {
             return 0;
         }

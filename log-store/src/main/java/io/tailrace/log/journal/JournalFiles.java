@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The journal files of a log directory: what those of earlier starts hold is read once, after a crash. When it is no longer needed they
- * are set aside as spares: a file that is there need not be filled again.
+ * The journal files of a log directory. Files of earlier starts are read once after a crash. They are then kept as
+ * spares, which saves filling new files with zeros.
  */
 public final class JournalFiles {
 
-    /** No partition's directory has a name that ends so: those end in a number. */
+    /** Cannot clash with a partition directory, whose name ends in a number. */
     private static final String SUFFIX = ".journal";
 
-    /** A file whose content is void. */
+    /** The suffix of a file with obsolete content, which can be reused. */
     private static final String SPARE = ".spare";
 
-    /** A spare that was claimed but is not a journal yet; worthless after a crash. */
+    /** The suffix of a spare that is being turned into a journal. It is deleted after a crash. */
     private static final String CLAIMED = ".claimed";
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -38,12 +38,12 @@ public final class JournalFiles {
         this.directory = directory;
     }
 
-    /** The name of a journal file: of one start, one shard, one of a few that take turns. */
+    /** Returns the name of a journal file, which is unique per start, shard and slot. */
     static String name(long firstSequence, int shard, int index) {
         return "shard-" + shard + "." + Long.toHexString(firstSequence) + "." + index + SUFFIX;
     }
 
-    /** The journal files that are there, of all shards and starts. */
+    /** Returns the existing journal files of all shards and starts. */
     public List<Path> list() {
         return disk.list(directory).stream()
                 .filter(name -> name.endsWith(SUFFIX))
@@ -52,8 +52,8 @@ public final class JournalFiles {
     }
 
     /**
-     * All entries that were promised, and some that were not, in the order they were written, for each shard. A file may still
-     * hold a part of an earlier lap: its entries are in segments since, and found there.
+     * Returns all synced entries and possibly some unsynced ones, in write order for each shard. A file may still hold
+     * entries from its previous use, which are already in the segments.
      */
     public List<JournalEntry> read() {
         List<List<JournalEntry>> files = new ArrayList<>();
@@ -80,7 +80,7 @@ public final class JournalFiles {
             }
             List<JournalEntry> entries = parse(path, bytes.flip());
             if (!entries.isEmpty()) {
-                file.sync(); // the last entries may be nowhere but in memory, and are about to be relied on
+                file.sync(); // the last entries may be only in the page cache, and recovery relies on them
             }
             return entries;
         }
@@ -92,7 +92,7 @@ public final class JournalFiles {
         int position = 0;
         long next = 0;
         while (true) {
-            int length = JournalEntry.soundLength(bytes, position, next, crc);
+            int length = JournalEntry.validLength(bytes, position, next, crc);
             if (length == 0) {
                 return entries;
             }
@@ -132,7 +132,7 @@ public final class JournalFiles {
         }
     }
 
-    /** Removes what a crash left half made. */
+    /** Deletes spares whose reuse a crash interrupted. */
     public void removeClaimed() {
         for (String name : disk.list(directory)) {
             if (name.endsWith(CLAIMED)) {
@@ -174,7 +174,7 @@ public final class JournalFiles {
         }
     }
 
-    /** Reading stops at the first entry that is not sound: without the first header there is none. */
+    /** Zeroes the first header. That empties the file, because reading stops at the first invalid entry. */
     private void forgetEntries(Path path) {
         try (DiskFile file = disk.open(path, OpenMode.WRITE)) {
             file.write(ByteBuffer.allocate(JournalEntry.HEADER_BYTES), 0);

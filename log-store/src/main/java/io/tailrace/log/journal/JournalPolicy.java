@@ -2,13 +2,13 @@
 package io.tailrace.log.journal;
 
 /**
- * Which appends of a turn go through the journal. Their bytes are written twice, once here and once, unsynced, to their segment:
- * so it is worth it for what is small, where a sync costs more than the bytes do.
+ * Selects the appends that go through the journal. Their bytes are written twice, so it pays only for small appends,
+ * where the sync dominates the cost.
  *
- * @param fileBytes size of one journal file; 0 turns the journal off
- * @param maxLogBytes the most one partition may have staged
- * @param maxTurnBytes the most a turn with few partitions may have staged in all
- * @param fewLogs with more partitions than this in a turn, what it has staged in all does not matter
+ * @param fileBytes the size of one journal file; 0 disables the journal
+ * @param maxLogBytes the maximum staged bytes of one partition
+ * @param maxTurnBytes the maximum staged bytes of a turn with few partitions
+ * @param fewLogs the number of partitions above which {@code maxTurnBytes} does not apply
  */
 public record JournalPolicy(int fileBytes, int maxLogBytes, int maxTurnBytes, int fewLogs) {
 
@@ -20,7 +20,7 @@ public record JournalPolicy(int fileBytes, int maxLogBytes, int maxTurnBytes, in
         return fileBytes > 0;
     }
 
-    /** Whether a partition's batches go through the journal, on a disk that syncs each file. */
+    /** Returns true if a partition's batches go through the journal, on a disk that syncs each file. */
     public boolean takes(long logBytes, long turnBytes, int logs) {
         return isOn() && logBytes <= maxLogBytes && (turnBytes <= maxTurnBytes || logs > fewLogs);
     }

@@ -4,19 +4,19 @@ package io.tailrace.log.producer;
 import io.tailrace.log.txn.AbortedTransaction;
 
 /**
- * A transaction whose marker was appended. An aborted one goes into the transaction index before {@link
- * ProducerStates#complete} lets the stable offset move past it.
+ * A transaction whose marker was appended. An aborted one goes into the transaction index before
+ * {@link ProducerStates#complete} lets the stable offset move past it.
  *
  * @param producerId the producer of the transaction
- * @param firstOffset of its first record in this partition
- * @param lastOffset of the marker, inclusive
- * @param aborted or committed
- * @param lastStableOffset the last stable offset as it is with this transaction done, apart from replication
+ * @param firstOffset the offset of its first record in this partition
+ * @param lastOffset the offset of the marker
+ * @param aborted false if it was committed
+ * @param lastStableOffset the last stable offset after this transaction, ignoring replication
  */
 public record CompletedTransaction(
         long producerId, long firstOffset, long lastOffset, boolean aborted, long lastStableOffset) {
 
-    /** The entry for the transaction index; of an aborted transaction only. */
+    /** Returns the entry for the transaction index. Only valid for an aborted transaction. */
     public AbortedTransaction indexEntry() {
         if (!aborted) {
             throw new IllegalStateException(this + " was committed");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.producer;
 
-/** A producer snapshot that cannot be believed: it is deleted, and an older one or the log is read instead. */
+/** Thrown when a producer snapshot is invalid. Recovery deletes it, and reads an older one or the log instead. */
 public final class CorruptSnapshotException extends Exception {
 
     public CorruptSnapshotException(String message) {

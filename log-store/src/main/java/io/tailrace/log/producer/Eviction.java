@@ -14,7 +14,7 @@ public final class Eviction {
 
     /**
      * @param lastWritesMs when each producer that may be evicted last wrote
-     * @param wanted how many to evict; fewer are if there are not as many
+     * @param wanted how many to evict; capped at the number of candidates
      */
     public Eviction(LongStream lastWritesMs, long wanted) {
         long[] sorted = lastWritesMs.sorted().toArray();

@@ -2,16 +2,16 @@
 package io.tailrace.log.producer;
 
 /**
- * A producer as DescribeProducers reports it, and as a snapshot keeps it.
+ * A producer as reported by DescribeProducers and stored in a snapshot.
  *
  * @param producerId at least 0
- * @param epoch of the producer
- * @param lastSequence -1 when no batch of this epoch is known
- * @param lastOffset of the last batch, inclusive; -1 when none is known
- * @param offsetDelta last offset less first offset of the last batch
- * @param lastTimestamp of the last batch or marker, ms
- * @param coordinatorEpoch of the coordinator that wrote the last marker; -1 when none is known
- * @param transactionFirstOffset of the ongoing transaction; -1 when there is none
+ * @param epoch the producer epoch
+ * @param lastSequence -1 if no batch of this epoch is known
+ * @param lastOffset the last offset of the last batch, or -1
+ * @param offsetDelta the last batch's last offset minus its first offset
+ * @param lastTimestamp the timestamp of the last batch or marker
+ * @param coordinatorEpoch the epoch of the coordinator that wrote the last marker, or -1
+ * @param transactionFirstOffset the first offset of the ongoing transaction, or -1
  */
 public record ProducerDescription(
         long producerId,

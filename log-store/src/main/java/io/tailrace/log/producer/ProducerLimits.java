@@ -18,16 +18,18 @@ public record ProducerLimits(long expirationMs, boolean verifiesTransactions, in
     public ProducerLimits {
         if (expirationMs < 1) {
             throw new IllegalArgumentException(
-                    "producer.id.expiration.ms is " + expirationMs + ", has to be at least 1");
+                    "producer.id.expiration.ms is " + expirationMs + ", but must be at least 1");
         }
     }
 
-    /** Without a limit on the number of producers. */
+    /** Creates limits without a maximum number of producers. */
     public ProducerLimits(long expirationMs, boolean verifiesTransactions) {
         this(expirationMs, verifiesTransactions, Integer.MAX_VALUE);
     }
 
-    /** Returns how many producers stay after an eviction. It leaves room, because it looks at every producer. */
+    /**
+     * Returns how many producers stay after an eviction. It leaves headroom, because each eviction scans all producers.
+     */
     public int retainedProducers() {
         return maxProducers - maxProducers / 5;
     }

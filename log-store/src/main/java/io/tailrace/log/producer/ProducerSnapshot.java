@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a {@code .snapshot} file, Kafka's to the byte. Big-endian:
+ * Encodes {@code .snapshot} files in Kafka's format. Big-endian:
  *
  * <pre>
  *  at  size  field
@@ -26,12 +26,13 @@ import java.util.zip.CRC32C;
  *            38  8  first offset of the ongoing transaction, -1 when there is none
  * </pre>
  *
- * <p>The file is named by the offset it was made at and holds what the batches below it say. Entries
+ * <p>The file is named by the offset it was made at and reflects the batches below it. Entries
  * are in the order of their ids, so that equal states have equal bytes.
  *
- * <p>A producer has an entry for each of its last five batches, the newest last and alone with its transaction. Kafka writes the last one only, and believes
- * the last one it reads, so either reads the other's files. The four before it are for retries: after a crash a producer may send again any of the five, and
- * if it were not known its client would take a new epoch and send what is there already.
+ * <p>A producer has an entry for each of its last five batches, the newest last and alone with its transaction. Kafka
+ * writes the last one only, and keeps the last one it reads, so either reads the other's files. The four before it are
+ * for retries: after a crash a producer may send again any of the five, and if it were not known its client would take
+ * a new epoch and send duplicates.
  */
 public final class ProducerSnapshot {
 
@@ -43,7 +44,7 @@ public final class ProducerSnapshot {
 
     private ProducerSnapshot() {}
 
-    /** The content of the file, to be written durably. */
+    /** Returns the content of a snapshot file. */
     public static ByteBuffer encode(Collection<ProducerDescription> producers) {
         ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + producers.size() * ENTRY_BYTES);
         bytes.putShort(VERSION).putInt(0).putInt(producers.size());

@@ -29,14 +29,14 @@ final class ProducerState {
     private int newest;
     private int count;
 
-    /** All sequences of this epoch from this one to the last are in the log. */
+    /** The log has all sequences of this epoch from this one on. */
     private int firstKnownSequence;
 
     ProducerState(long producerId) {
         this.producerId = producerId;
     }
 
-    /** Takes in the next entry of a snapshot: an older batch, or all there is to know. */
+    /** Applies the next snapshot entry of this producer. Entries arrive oldest first. */
     void load(ProducerDescription from) {
         moveTo(from.epoch());
         coordinatorEpoch = from.coordinatorEpoch();
@@ -45,10 +45,13 @@ final class ProducerState {
             add(from.lastSequence(), from.lastOffset(), from.offsetDelta(), from.lastTimestamp());
         }
         lastTimestamp = from.lastTimestamp();
-        heard(lastTimestamp);
+        recordWrite(lastTimestamp);
     }
 
-    /** Adds an entry for each batch in the window, the newest last, with all there is to know. */
+    /**
+     * Adds a snapshot entry for each batch in the window, oldest first. Only the last one includes the open
+     * transaction.
+     */
     void addRemembered(List<ProducerDescription> entries) {
         for (int i = count - 1; i > 0; i--) {
             int slot = (newest - i + WINDOW) % WINDOW;
@@ -77,7 +80,7 @@ final class ProducerState {
                 transactionFirstOffset);
     }
 
-    /** Where in the window the batch with exactly these sequences is, or -1. */
+    /** Returns the slot of the batch with exactly these sequences, or -1. */
     int find(short batchEpoch, int firstSequence, int lastSequence) {
         if (batchEpoch != epoch) {
             return -1;
@@ -97,8 +100,8 @@ final class ProducerState {
     }
 
     /**
-     * Whether no record of the batch has a higher sequence than what was written last: it may be a part of the last batch, sent again alone. Which of
-     * two is higher is open where they are half a lap apart.
+     * Returns true if no sequence of the batch is above the last written one. The batch may be a resent part of the
+     * last one. Sequences that are half the range apart cannot be ordered, and return false.
      */
     boolean isPast(RecordBatchView batch) {
         return count > 0
@@ -109,9 +112,9 @@ final class ProducerState {
     }
 
     /**
-     * Whether all records of the batch are in the log, though the batch itself is no longer remembered. A producer sends
-     * such a batch again if the leader changed: the old one had it copied and did not answer, and the new one has taken
-     * more than five batches since.
+     * Returns true if the log has all records of a batch that has left the window. A producer resends such a batch
+     * after a leader change: the old leader replicated it without responding, and the new one has appended more than
+     * five batches since.
      */
     boolean hasWritten(RecordBatchView batch) {
         return count == WINDOW
@@ -121,12 +124,12 @@ final class ProducerState {
     }
 
     private int firstSequence(int slot) {
-        // Sequences count 0 to 2^31 - 1 and begin again.
+        // Sequences wrap around after 2^31 - 1.
         return (lastSequences[slot] - offsetDeltas[slot]) & Integer.MAX_VALUE;
     }
 
     void append(RecordBatchView batch, long nowMs) {
-        heard(nowMs);
+        recordWrite(nowMs);
         moveTo(batch.producerEpoch());
         add(batch.lastSequence(), batch.lastOffset(), batch.lastOffsetDelta(), batch.maxTimestamp());
         if (transactionFirstOffset == NO_OFFSET && batch.isTransactional()) {
@@ -135,19 +138,22 @@ final class ProducerState {
     }
 
     void end(short markerEpoch, TransactionMarker marker, long nowMs) {
-        heard(nowMs);
+        recordWrite(nowMs);
         moveTo(markerEpoch);
         coordinatorEpoch = marker.coordinatorEpoch();
         lastTimestamp = marker.timestamp();
         transactionFirstOffset = NO_OFFSET;
     }
 
-    /** It wrote at that time, or later. Its records may have any timestamps: those of what it copies, perhaps. */
-    void heard(long atMs) {
+    /**
+     * Advances the time of the last write. It is separate from record timestamps, which can be arbitrary, as in
+     * mirrored data.
+     */
+    void recordWrite(long atMs) {
         heardMs = Math.max(heardMs, atMs);
     }
 
-    /** When it wrote last, by the clock of this node. */
+    /** Returns the time of the last write, by this node's clock. */
     long heardMs() {
         return heardMs;
     }

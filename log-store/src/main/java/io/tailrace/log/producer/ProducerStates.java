@@ -42,13 +42,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProducerStates {
 
-    /** No such offset. */
     public static final long NO_OFFSET = -1;
 
-    /** For {@link #forgottenUpTo}: all that ever wrote here are known. */
+    /** The value of {@link #forgottenUpTo} if no producer was forgotten. */
     public static final long NOBODY = -1;
 
-    /** For {@link #forgottenUpTo}: any producer may have written here before. */
+    /** The value of {@link #forgottenUpTo} if any producer may have been forgotten. */
     public static final long ANYBODY = Long.MAX_VALUE;
 
     private record Transaction(long producerId, long lastOffset) {}
@@ -72,10 +71,10 @@ public final class ProducerStates {
     }
 
     /**
-     * Whether {@code batch} may be appended now. Of the batch nothing but its header is read, but for the marker in a control
-     * batch; offsets need not be assigned. Changes nothing and, unless it refuses, allocates nothing per batch.
+     * Checks whether {@code batch} may be appended now. It reads only the header and a control batch's marker, so
+     * offsets need not be assigned. It changes no state, and allocates nothing for an accepted batch.
      *
-     * <p>A replicated batch is always accepted: its leader has checked it, and a follower cannot disagree.
+     * <p>A replicated batch is always accepted, because its leader has checked it.
      */
     public ProducerVerdict check(RecordBatchView batch, AppendOrigin origin, TransactionTerms terms) {
         if (!batch.hasProducerId() || origin == AppendOrigin.REPLICATION) {
@@ -116,17 +115,19 @@ public final class ProducerStates {
     }
 
     /**
-     * A transaction could have ended since the coordinator confirmed it. The guard is gone then; with an epoch of its own, the batch has a stale one.
+     * Returns true if the transaction cannot have ended since the coordinator confirmed it. Its end removes the guard
+     * or, with an epoch per transaction, makes the batch's epoch stale.
      */
     private boolean isVerified(long producerId, TransactionTerms terms) {
         return terms.hasOwnEpoch() || verifications.confirms(producerId, terms.verificationGuard());
     }
 
     /**
-     * Takes in a batch that was appended, or is read back from the log; it has its offsets.
+     * Applies a batch with assigned offsets, after an append or during recovery.
      *
-     * @param nowMs when it was written, as far as that is known
-     * @return the transaction it ended, if any: to be indexed if aborted, and then given to {@link #complete}
+     * @param nowMs the time of the write, as far as it is known
+     * @return the transaction that the batch ended, or null. The caller indexes it if it was aborted, then calls
+     *     {@link #complete}
      */
     public @Nullable CompletedTransaction append(RecordBatchView batch, long nowMs) {
         sawUpTo(batch.baseOffset());
@@ -137,7 +138,10 @@ public final class ProducerStates {
         return batch.isControl() ? appendControl(batch, nowMs) : appendData(batch, nowMs);
     }
 
-    /** Notes that the log has or had batches up to that offset. If some were not applied here, their producers are unknown. */
+    /**
+     * Records that the log has or had batches up to that offset. If some were not applied here, their producers are
+     * unknown.
+     */
     public void sawUpTo(long offset) {
         if (offset != endOffset) {
             forgottenUpTo = ANYBODY;
@@ -187,7 +191,7 @@ public final class ProducerStates {
         return producers.computeIfAbsent(producerId, ProducerState::new);
     }
 
-    /** The least first offset of the ongoing transactions but the one at {@code firstOffset}. */
+    /** Returns the lowest first offset of the ongoing transactions, ignoring the one at {@code firstOffset}. */
     private long stableAfter(long firstOffset, long otherwise) {
         for (long first : ongoing.keySet()) {
             if (first != firstOffset) {
@@ -206,12 +210,12 @@ public final class ProducerStates {
         unreplicated.put(transaction.firstOffset(), new Transaction(begun.producerId(), transaction.lastOffset()));
     }
 
-    /** Transactions whose markers lie below the high watermark are settled. */
+    /** Stops tracking the transactions whose markers are below the high watermark. */
     public void onHighWatermark(long highWatermark) {
         settleBelow(highWatermark);
     }
 
-    /** Records below the log's start are gone; what is known of their producers stays. */
+    /** Stops tracking the transactions below the new log start offset. Their producers are kept. */
     public void onLogStart(long logStartOffset) {
         settleBelow(logStartOffset);
         endOffset = Math.max(endOffset, logStartOffset);
@@ -223,12 +227,12 @@ public final class ProducerStates {
         }
     }
 
-    /** Whether no transaction is open, about to be, or ended with a marker that is not replicated. */
+    /** Returns true if no transaction is open, being verified, or waiting for its marker to be replicated. */
     public boolean isSettled() {
         return ongoing.isEmpty() && unreplicated.isEmpty() && verifications.isEmpty();
     }
 
-    /** The first offset that is undecided, or decided by a marker that is not replicated; {@link #NO_OFFSET} if none is. */
+    /** Returns the first offset of the oldest open or unreplicated transaction, or {@link #NO_OFFSET}. */
     public long firstUnstableOffset() {
         long undecided = ongoing.isEmpty() ? Long.MAX_VALUE : ongoing.firstKey();
         long unsettled = unreplicated.isEmpty() ? Long.MAX_VALUE : unreplicated.firstKey();
@@ -236,18 +240,24 @@ public final class ProducerStates {
         return first == Long.MAX_VALUE ? NO_OFFSET : first;
     }
 
-    /** Where read_committed consumers stop (exclusive): the high watermark, or the first unstable offset below it. */
+    /**
+     * Returns the exclusive limit for read_committed consumers: the high watermark, or the first unstable offset if
+     * that is lower.
+     */
     public long lastStableOffset(long highWatermark) {
         long unstable = firstUnstableOffset();
         return unstable == NO_OFFSET ? highWatermark : Math.min(highWatermark, unstable);
     }
 
-    /** The first offset of the oldest ongoing transaction, or {@link #NO_OFFSET}. */
+    /** Returns the first offset of the oldest ongoing transaction, or {@link #NO_OFFSET}. */
     public long firstUndecidedOffset() {
         return ongoing.isEmpty() ? NO_OFFSET : ongoing.firstKey();
     }
 
-    /** When the oldest ongoing transaction was written to last, ms; -1 if there is none. To find hanging ones by. */
+    /**
+     * Returns the timestamp of the last write of the oldest ongoing transaction, or -1. It helps to find hanging
+     * transactions.
+     */
     public long oldestTransactionTimestamp() {
         if (ongoing.isEmpty()) {
             return -1;
@@ -257,10 +267,10 @@ public final class ProducerStates {
     }
 
     /**
-     * Notes that a transaction is about to be verified with its coordinator before the first batch is let in (KIP-890).
+     * Starts the verification of a transaction with its coordinator, before its first batch is appended (KIP-890).
      *
-     * @return a guard to pass with the append, which is refused if another transaction came between; {@link
-     *     TransactionTerms#NO_GUARD} if none is needed, because the transaction is known here already
+     * @return a guard for the append, which fails if another transaction intervened; {@link TransactionTerms#NO_GUARD}
+     *     if the transaction is already ongoing here
      */
     public long beginVerification(long producerId, short epoch, int sequence, long nowMs) {
         ProducerState known = producers.get(producerId);
@@ -308,7 +318,7 @@ public final class ProducerStates {
         forgottenUpTo = Math.max(forgottenUpTo, producerId);
     }
 
-    /** The greatest id of a producer that may have written here and is not known any more; {@link #NOBODY}, {@link #ANYBODY}. */
+    /** Returns the greatest id of a producer that may have been forgotten, or {@link #NOBODY} or {@link #ANYBODY}. */
     public long forgottenUpTo() {
         return forgottenUpTo;
     }
@@ -317,7 +327,7 @@ public final class ProducerStates {
         return !producer.hasTransaction() && nowMs - producer.heardMs() >= limits.expirationMs();
     }
 
-    /** Forgets everything, as before the log is read again from {@code offset}. */
+    /** Clears all state before the log is replayed from {@code offset}. */
     public void reset(long offset) {
         producers.clear();
         ongoing.clear();
@@ -328,10 +338,10 @@ public final class ProducerStates {
     }
 
     /**
-     * {@link #reset}, then takes over a snapshot made at {@code offset}; batches from there on are to be appended next.
+     * Replaces the state with a snapshot taken at {@code offset}. The caller replays the later batches next.
      *
-     * @param forgottenUpTo what {@link #forgottenUpTo()} was when it was made, or later
-     * @param heardMs when each producer wrote last, as {@link #heardMs()} returned it; or one upper bound for all of them
+     * @param forgottenUpTo the value of {@link #forgottenUpTo()} at or after the snapshot
+     * @param heardMs the last write times from {@link #heardMs()}, or one upper bound for all producers
      */
     public void load(
             Collection<ProducerDescription> snapshot, long offset, long forgottenUpTo, long[] heardMs, long nowMs) {
@@ -343,7 +353,7 @@ public final class ProducerStates {
             ProducerState producer = findOrAdd(description.producerId());
             producer.load(description);
             if (isNew) {
-                producer.heard(heardMs[heardMs.length == 1 ? 0 : place++]);
+                producer.recordWrite(heardMs[heardMs.length == 1 ? 0 : place++]);
             }
             if (description.hasTransaction()) {
                 ongoing.put(description.transactionFirstOffset(), new Transaction(description.producerId(), NO_OFFSET));
@@ -353,7 +363,7 @@ public final class ProducerStates {
         expire(nowMs);
     }
 
-    /** The end offset (exclusive) of the batches taken in: a snapshot made now is named by it. */
+    /** Returns the exclusive end offset of the applied batches, which also names a snapshot. */
     public long endOffset() {
         return endOffset;
     }
@@ -362,31 +372,30 @@ public final class ProducerStates {
         return producers.size();
     }
 
-    /** All producers by id: for DescribeProducers and for {@link ProducerSnapshot}. */
+    /** Returns all producers, ordered by id. */
     public List<ProducerDescription> describe() {
         var all = new ArrayList<ProducerDescription>(producers.size());
         producers.values().forEach(producer -> all.add(producer.describe()));
         return all;
     }
 
-    /** What a snapshot has to say: all producers by id, each with its last batches, the newest last. */
+    /** Returns the entries for a snapshot: the recent batches of each producer, ordered by id and then oldest first. */
     public List<ProducerDescription> remembered() {
         var all = new ArrayList<ProducerDescription>(producers.size());
         producers.values().forEach(producer -> producer.addRemembered(all));
         return all;
     }
 
-    /** When each producer wrote last, by id. */
+    /** Returns the last write time of each producer, ordered by id. */
     public long[] heardMs() {
         return producers.values().stream().mapToLong(ProducerState::heardMs).toArray();
     }
 
-    /** Whether anything is known of a producer. */
     public boolean knows(long producerId) {
         return producers.containsKey(producerId);
     }
 
-    /** One producer, or null. */
+    /** Returns the producer, or null if it is unknown. */
     public @Nullable ProducerDescription describe(long producerId) {
         ProducerState producer = producers.get(producerId);
         return producer == null ? null : producer.describe();

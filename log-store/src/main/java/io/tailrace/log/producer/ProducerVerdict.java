@@ -3,21 +3,20 @@ package io.tailrace.log.producer;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/** What {@link ProducerStates#check} says about a batch that is about to be appended. */
+/** The result of {@link ProducerStates#check}. */
 public sealed interface ProducerVerdict {
 
-    /** The batch is next in line, or has no producer id. */
+    /** The batch has the expected sequence, or no producer id. */
     enum Accepted implements ProducerVerdict {
         ACCEPTED
     }
 
     /**
-     * The batch is in the log already. It is not appended again; its producer is
-     * answered with the original offsets once those are as durable as it asked for.
+     * The batch is already in the log. The producer gets the original offsets once they are as durable as it requested.
      *
-     * @param firstOffset of the original; -1 if it is not one of those that are remembered (the last five of its producer, or the last one after a restart)
-     * @param lastOffset of the original, inclusive, or of a later one if that is not known
-     * @param timestamp its max timestamp, or that of the later one
+     * @param firstOffset the original's base offset, or -1 if the original is no longer among the remembered batches
+     * @param lastOffset the original's last offset, or that of a later batch if it is unknown
+     * @param timestamp the maximum timestamp of the batch at {@code lastOffset}
      */
     record Duplicate(long firstOffset, long lastOffset, long timestamp) implements ProducerVerdict {}
 

@@ -6,21 +6,22 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Remembers for a while which batches of idempotent producers were refused, so that those behind them do not get in first.
+ * Remembers recently rejected batches of idempotent producers, so that later batches cannot overtake them.
  *
- * <p>A producer has several batches under way. If the first one that a log would have seen of it is refused, since the node did not know the new topic yet
- * or too few replicas were in sync, the second one looks like the work of a producer that was forgotten, and may begin anywhere. To let it in would shut the
- * first one out for good (KAFKA-15591) or, if its client takes a new epoch and sends both again, double it.
+ * <p>A producer has several batches in flight. Its first one may be rejected because the topic is not known yet or too
+ * few replicas are in sync. The second then looks like a batch of an expired producer, which may start at any sequence.
+ * Accepting it would block the first batch forever (KAFKA-15591), or cause a duplicate if the client bumps its epoch
+ * and resends both.
  *
- * <p>Bounded: beyond {@value #MAX_ENTRIES} the oldest goes. One thread.
+ * <p>It keeps at most {@value #MAX_ENTRIES} entries, and evicts the oldest. Not thread-safe.
  *
- * @param <K> what names a partition
+ * @param <K> the type that identifies a partition
  */
 public final class RefusedBatches<K> {
 
     /**
-     * A producer keeps sending until it has read the error. That response can wait behind earlier ones of the connection
-     * for as long as clients wait for any response.
+     * How long a rejection is remembered. A producer keeps sending until it reads the error, and that response can be
+     * queued behind earlier ones for a whole request timeout.
      */
     static final long REMEMBERED_MS = 60_000;
 
@@ -30,10 +31,10 @@ public final class RefusedBatches<K> {
 
     private record Refused(int sequence, Errors error, long atMs) {}
 
-    /** The batch with the least sequence; the one refused last is last. */
+    /** The rejected batch with the lowest sequence for each producer, in order of rejection. */
     private final Map<Key<K>, Refused> first = new LinkedHashMap<>(0);
 
-    /** A batch of a producer was refused. */
+    /** Records a rejected batch. */
     public void add(K partition, long producerId, short epoch, int sequence, Errors error, long nowMs) {
         if (producerId < 0) {
             return;

@@ -25,8 +25,7 @@ final class SequenceRules {
                     "marker for producer %d has epoch %d".formatted(batch.producerId(), epoch));
         }
         if (known != null) {
-            // The same marker again after its response was lost. The transaction is over, so a second marker is
-            // harmless.
+            // A retry of a marker whose response was lost. The transaction is over, so a second marker is harmless.
             boolean repeated = epoch == known.epoch() && !known.hasTransaction();
             boolean stale = hasOwnEpoch ? epoch <= known.epoch() && !repeated : epoch < known.epoch();
             if (stale) {
@@ -95,7 +94,7 @@ final class SequenceRules {
         return outOfOrder(batch, "the one after " + known.lastSequence());
     }
 
-    /** The verdict on a batch of a producer that has written nothing here, and should begin at 0. */
+    /** Rejects the first batch of a new producer because it does not start at sequence 0. */
     static ProducerVerdict notTheFirst(RecordBatchView batch) {
         return outOfOrder(batch, "0, as this producer has written nothing here");
     }
@@ -107,7 +106,7 @@ final class SequenceRules {
     private static ProducerVerdict outOfOrder(RecordBatchView batch, String expected) {
         return new ProducerVerdict.Refused(
                 Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
-                "batch of producer %d, epoch %d, begins at sequence %d; expected is %s"
+                "batch of producer %d, epoch %d, begins at sequence %d; expected %s"
                         .formatted(batch.producerId(), batch.producerEpoch(), batch.baseSequence(), expected));
     }
 

@@ -10,12 +10,12 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a transaction as it lies in a control batch: one record with the key {@code version int16, type int16} and the
+ * A transaction marker, stored in a control batch: one record with the key {@code version int16, type int16} and the
  * value {@code version int16, coordinator epoch int32}.
  *
- * @param aborted or committed
- * @param coordinatorEpoch of the coordinator that decided
- * @param timestamp of the record, ms
+ * @param aborted false for a commit
+ * @param coordinatorEpoch the epoch of the coordinator that decided
+ * @param timestamp the timestamp of the record
  */
 public record TransactionMarker(boolean aborted, int coordinatorEpoch, long timestamp) {
 
@@ -25,7 +25,7 @@ public record TransactionMarker(boolean aborted, int coordinatorEpoch, long time
     /**
      * Reads the marker of a control batch that has passed its checks.
      *
-     * @return null if the batch is empty (compaction took the marker) or of a kind that ends no transaction
+     * @return null if the batch is empty (compaction removed the marker) or of a kind that ends no transaction
      */
     public static @Nullable TransactionMarker read(RecordBatchView batch) {
         if (batch.recordCount() == 0) {

@@ -2,11 +2,11 @@
 package io.tailrace.log.producer;
 
 /**
- * What an append knows of its transaction beyond the bytes of the batch.
+ * The transactional context of an append.
  *
- * @param transactionVersion the protocol that the producer follows, as Kafka counts: from 2 on each transaction has an epoch of its
- *     own (KIP-890), so that a marker's epoch has to be greater than that of the data
- * @param verificationGuard what {@link ProducerStates#beginVerification} gave before the coordinator was asked; 0 for none
+ * @param transactionVersion Kafka's transaction version. From 2 on each transaction has its own epoch (KIP-890), so a
+ *     marker's epoch must be above that of the data
+ * @param verificationGuard the result of {@link ProducerStates#beginVerification}, or 0 for none
  */
 public record TransactionTerms(int transactionVersion, long verificationGuard) {
 
@@ -14,7 +14,7 @@ public record TransactionTerms(int transactionVersion, long verificationGuard) {
 
     private static final int EPOCH_PER_TRANSACTION = 2;
 
-    /** Plain and idempotent batches, and all replicated ones. */
+    /** The terms for non-transactional and replicated batches. */
     public static final TransactionTerms NONE = new TransactionTerms(0, NO_GUARD);
 
     private static final TransactionTerms JOINED_WITH_OWN_EPOCH = new TransactionTerms(EPOCH_PER_TRANSACTION, NO_GUARD);
@@ -27,7 +27,7 @@ public record TransactionTerms(int transactionVersion, long verificationGuard) {
         return new TransactionTerms(0, guard);
     }
 
-    /** The coordinator has confirmed that the partition belongs to the batch's transaction, which has an epoch of its own. */
+    /** Returns the terms for a transaction with its own epoch, after the coordinator has added the partition to it. */
     public static TransactionTerms joinedWithOwnEpoch() {
         return JOINED_WITH_OWN_EPOCH;
     }

@@ -13,9 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Verifications {
 
-    /**
-     * @param lowestSequence the least sequence seen while waiting: a batch beyond it would leave a gap
-     */
+    /** @param lowestSequence the lowest sequence seen while waiting; a batch above it would leave a gap */
     record Pending(long guard, short epoch, int lowestSequence, long sinceMs) {}
 
     private final TreeMap<Long, Pending> byProducer = new TreeMap<>();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a log remembers of its idempotent and transactional producers. Start reading at {@code ProducerStates}.
+ * The state of a log's idempotent and transactional producers. Start reading at {@code ProducerStates}.
  *
  * <p>Pure and single-threaded: the shard that owns the log owns the states.
  */

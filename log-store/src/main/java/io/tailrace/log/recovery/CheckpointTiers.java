@@ -10,36 +10,35 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Chooses what a shard writes when something is new about a few of its partitions: not the whole checkpoint, but a small one beside it, of
- * these partitions and those of earlier small ones.
+ * Chooses the incremental checkpoint to write when a few partitions have changed.
  *
- * <p>Small checkpoints come in several sizes, the tiers. Tier 1 has room for a quarter of all partitions, and each further tier
- * for a quarter of the one before. Changes go into the last tier that has room for them and for all later tiers. So a partition
- * is rewritten a few times for each tier, not once for each change of another partition.
+ * <p>Incremental checkpoints come in tiers. Tier 1 holds up to a quarter of all partitions, and each further tier a
+ * quarter of the previous one. Changes go into the smallest tier that can hold them together with all smaller tiers. So
+ * a partition is rewritten a few times per tier, not once for each change of another partition.
  */
 public final class CheckpointTiers {
 
-    /** A quarter. */
+    /** Each tier is a quarter of the size of the previous one. */
     private static final int SHIFT = 2;
 
-    /** A shard never has more tiers. */
-    public static final int MOST = Integer.SIZE / SHIFT;
+    /** The maximum number of tiers. */
+    public static final int MAX_TIERS = Integer.SIZE / SHIFT;
 
     /**
-     * A small checkpoint to be written.
+     * An incremental checkpoint to write.
      *
-     * @param tier from 1
+     * @param tier the tier, starting at 1
      */
     public record Part(int tier, Set<TopicPartition> partitions) {}
 
-    /** What the checkpoint of each tier speaks of; the first tier first. */
+    /** The partitions in each tier's checkpoint, starting with tier 1. */
     private final List<Set<TopicPartition>> tiers = new ArrayList<>();
 
     /**
-     * Something is new about these partitions.
+     * Adds changed partitions.
      *
-     * @param all how many partitions the shard has
-     * @return what to write; empty if that is the whole checkpoint
+     * @param all the shard's total number of partitions
+     * @return the incremental checkpoint to write, or empty if a full checkpoint is needed
      */
     public Optional<Part> add(Collection<TopicPartition> changed, int all) {
         while (room(tiers.size() + 1, all) > 0) {
@@ -62,7 +61,7 @@ public final class CheckpointTiers {
         return all >> SHIFT * tier;
     }
 
-    /** The whole checkpoint is written: no small one counts any more. */
+    /** Clears all tiers when a full checkpoint is written. */
     public void clear() {
         tiers.clear();
     }

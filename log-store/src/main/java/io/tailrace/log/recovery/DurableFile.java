@@ -11,17 +11,17 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Small files that must be whole: written beside their place, synced, renamed into it, and the directory synced (KAFKA-16541
- * is what comes of leaving one of these out). A crash leaves the old content or the new.
+ * Replaces small files atomically: write a temporary file, sync it, rename it, and sync the directory. KAFKA-16541
+ * resulted from a missing step. A crash leaves either the old or the new content.
  */
 public final class DurableFile {
 
-    /** What such a file is called until it is renamed; left-overs are worthless. */
+    /** The suffix of the temporary file. Leftovers can be deleted. */
     public static final String TEMPORARY = ".tmp";
 
     private DurableFile() {}
 
-    /** Blocks until the content is on disk under its name. */
+    /** Writes the file and blocks until it is durable. */
     public static void write(Disk disk, Path file, byte[] content) {
         Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY);
         try (DiskFile target = disk.open(temporary, OpenMode.TRUNCATE)) {
@@ -35,7 +35,7 @@ public final class DurableFile {
         }
     }
 
-    /** The content, empty if there is no such file. */
+    /** Returns the file's content, or empty if it does not exist. */
     public static Optional<byte[]> read(Disk disk, Path file) {
         try (DiskFile source = disk.open(file, OpenMode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) source.size());

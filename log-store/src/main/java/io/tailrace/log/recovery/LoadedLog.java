@@ -6,11 +6,11 @@ import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.segment.Segments;
 
 /**
- * What a log has in memory while it is in use.
+ * The in-memory state of a loaded log.
  *
- * @param producers as of the end of {@code segments}
- * @param logStartOffset of the log, at least that of its first segment
- * @param wasCut whether a crash had torn bytes behind the last sound batch, which were never promised and are cut off
+ * @param producers the producer state at the end of {@code segments}
+ * @param logStartOffset at least the first segment's base offset
+ * @param wasCut whether recovery truncated a torn, unsynced tail
  */
 public record LoadedLog(
         Segments segments, LeaderEpochs epochs, ProducerStates producers, long logStartOffset, boolean wasCut) {}

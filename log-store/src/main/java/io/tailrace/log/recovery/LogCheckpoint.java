@@ -6,15 +6,16 @@ import io.tailrace.log.producer.ProducerStates;
 import java.util.List;
 
 /**
- * What a checkpoint says of a log.
+ * The checkpoint entry of one log.
  *
- * @param logStartOffset the first offset that may be read
- * @param recoveryPoint the end (exclusive) of what was synced
- * @param endOffset of the log; right after a clean stop only, and not for one that was not used since a crash: {@link #UNKNOWN}
- * @param sizeBytes of all segments; right after a clean stop only
- * @param journalFloor sequence of the last journal entry that no longer concerns the log, or 0
- * @param cleanedEndOffset the end (exclusive) of what compaction has done with, or 0
- * @param forgottenUpTo {@link ProducerStates#forgottenUpTo}
+ * @param logStartOffset the first readable offset
+ * @param recoveryPoint the exclusive end offset of the synced data
+ * @param endOffset the log end offset, valid only after a clean shutdown; {@link #UNKNOWN} if the log awaits crash
+ *     recovery
+ * @param sizeBytes the total size of the segments, valid only after a clean shutdown
+ * @param journalFloor the sequence up to which journal entries are ignored for this log, or 0
+ * @param cleanedEndOffset the exclusive end offset of the compacted part, or 0
+ * @param forgottenUpTo see {@link ProducerStates#forgottenUpTo}
  * @param epochs leader epochs that are not in the partition's own file yet
  */
 public record LogCheckpoint(
@@ -34,12 +35,12 @@ public record LogCheckpoint(
     /** The end of a log that has not been recovered since a crash. */
     public static final long UNKNOWN = -1;
 
-    /** Of a new log. */
+    /** Returns the entry of a new log. */
     public static LogCheckpoint empty(long journalFloor) {
         return new LogCheckpoint(0, 0, 0, 0, journalFloor, 0, ProducerStates.NOBODY, List.of());
     }
 
-    /** The same, but journal entries up to {@code sequence} do not concern the log. */
+    /** Returns a copy that ignores journal entries up to {@code sequence}. */
     public LogCheckpoint withJournalFloor(long sequence) {
         return new LogCheckpoint(
                 logStartOffset,

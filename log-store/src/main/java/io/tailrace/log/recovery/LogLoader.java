@@ -24,12 +24,13 @@ import java.util.function.Consumer;
 /**
  * Opens a log from its directory, after a clean stop or a crash alike.
  *
- * <p>Data below the <em>recovery point</em> was synced and is trusted. Data above it may be torn, so it is checked batch by batch
- * and truncated at the first invalid one. After a clean stop the recovery point is the end, and only the last few kilobytes are
- * read. Indexes, epochs and producers are rebuilt from the segments if they are missing or wrong.
+ * <p>Data below the <em>recovery point</em> was synced and is trusted. Data above it may be torn, so it is checked
+ * batch by batch and truncated at the first invalid one. After a clean stop the recovery point is the end, and only the
+ * last few kilobytes are read. Indexes, epochs and producers are rebuilt from the segments if they are missing or
+ * wrong.
  *
- * <p>A batch that is not sound <em>below</em> the recovery point is another matter: it was promised. Then nothing is cut or
- * deleted; a {@link StorageException} of kind CORRUPT puts the log offline for people, or a healthy replica, to mend.
+ * <p>An invalid batch <em>below</em> the recovery point may have been acknowledged, so nothing is truncated or deleted.
+ * A {@link StorageException} of kind CORRUPT takes the log offline until an operator or a healthy replica repairs it.
  */
 public final class LogLoader {
 
@@ -41,7 +42,7 @@ public final class LogLoader {
     private final Consumer<Path> retired;
     private final long nowMs;
 
-    /** @param retired receives the files that only wait for their removal */
+    /** @param retired receives the files to delete later */
     public LogLoader(Workbench bench, ProducerLimits producerLimits, Consumer<Path> retired, long nowMs) {
         this.bench = bench;
         this.producerLimits = producerLimits;
@@ -51,9 +52,9 @@ public final class LogLoader {
 
     /**
      * @param pendingEpochs leader epochs that may not be in their file yet
-     * @param recoveryPoint the end (exclusive) of what is known to be synced in the segments; 0 if nothing is known
-     * @param logStartOffset as last written down; 0 if never
-     * @param forgottenUpTo as last written down: which producers the log may have known once, and its snapshots not
+     * @param recoveryPoint the exclusive end offset of the synced segments, or 0 if unknown
+     * @param logStartOffset the checkpointed log start offset, or 0
+     * @param forgottenUpTo the checkpointed {@link ProducerStates#forgottenUpTo}, which snapshots do not store
      */
     public LoadedLog load(
             Path directory,
@@ -77,21 +78,21 @@ public final class LogLoader {
         }
         long start = Math.max(logStartOffset, segments.first().baseOffset());
         if (start > segments.endOffset()) {
-            segments.restartAt(start); // all that was left lies below the log's start
+            segments.restartAt(start); // all remaining records are below the log start offset
         }
         LeaderEpochs epochs = epochs(listing, segments, pendingEpochs, tail.checkedFromOffset());
         epochs.truncateFromStart(start);
         epochs.truncateFromEnd(segments.endOffset() + 1);
-        long believedBelow = tail.isClean() ? segments.endOffset() : tail.checkedFromOffset();
+        long trustedBelow = tail.isClean() ? segments.endOffset() : tail.checkedFromOffset();
         var producers = new ProducerLoader(bench, listing, producerLimits, nowMs)
-                .load(segments, start, believedBelow, forgottenUpTo);
+                .load(segments, start, trustedBelow, forgottenUpTo);
         return new LoadedLog(segments, epochs, producers, start, tail.isChanged());
     }
 
     /**
-     * Opens a log that this process had in memory before. Its files are as it left them, synced or not, and so only the end of the last one is read.
+     * Reopens a log that this process unloaded. Its files are unchanged, so only the end of the last segment is read.
      *
-     * @param endOffset where the log ends
+     * @param endOffset the log end offset at the time of unloading
      */
     public LoadedLog resume(
             Path directory,
@@ -134,7 +135,7 @@ public final class LogLoader {
                         DurableFile.read(bench.disk(), file).orElse(new byte[0]));
                 isWhole = true;
             } catch (MalformedCheckpointException e) {
-                // Torn by hand or by another program: the batches know as well.
+                // The file was damaged externally. The epochs are rebuilt from the batches.
             }
         }
         for (EpochStart epoch : pending) {
@@ -143,7 +144,7 @@ public final class LogLoader {
             }
         }
         if (!isWhole) {
-            epochs.clear(); // all of the history is in the batches, but for epochs that wrote none
+            epochs.clear(); // rebuild from the batches, which lack only the epochs without records
         }
         takeEpochs(
                 epochs, segments, isWhole ? checkedFromOffset : segments.first().baseOffset());
@@ -158,7 +159,7 @@ public final class LogLoader {
 
     private static void takeEpochs(LeaderEpochs epochs, Segments segments, long fromOffset) {
         segments.walk(fromOffset, batch -> {
-            // What is known already stays, with later epochs that have not written anything.
+            // Skip known epochs, to preserve later epochs that have no records yet.
             if (batch.partitionLeaderEpoch() >= 0
                     && epochs.epochAt(batch.baseOffset()) != batch.partitionLeaderEpoch()) {
                 epochs.assign(batch.partitionLeaderEpoch(), batch.baseOffset());
@@ -166,7 +167,7 @@ public final class LogLoader {
         });
     }
 
-    /** Fails the load: what was promised cannot be read. */
+    /** Returns the exception for synced data that is damaged or missing. */
     static StorageException corrupt(String message) {
         return new StorageException(Kind.CORRUPT, message);
     }

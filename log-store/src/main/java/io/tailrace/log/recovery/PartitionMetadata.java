@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The content of {@code partition.metadata}, Kafka's: which incarnation of a topic the directory belongs to (KIP-516).
+ * The content of Kafka's {@code partition.metadata}, which holds the directory's topic id (KIP-516).
  *
  * <pre>
  * version: 0
@@ -26,7 +26,7 @@ public final class PartitionMetadata {
         return (VERSION + "\n" + TOPIC_ID + topicId + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The topic id; empty if the content is torn or of another version. */
+    /** Returns the topic id, or empty if the content is torn or of another version. */
     public static Optional<Uuid> decode(byte[] content) {
         String[] lines = new String(content, StandardCharsets.UTF_8).split("\n", -1);
         if (lines.length < 3 || !lines[0].trim().equals(VERSION) || !lines[1].startsWith(TOPIC_ID)) {

@@ -22,12 +22,13 @@ import java.util.Optional;
 record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits limits, long nowMs) {
 
     /**
-     * @param believedBelow transaction indexes are right for markers below this offset
-     * @param forgottenUpTo {@link ProducerStates#forgottenUpTo} of any snapshot that is there
+     * @param trustedBelow the offset below which the transaction indexes are trusted
+     * @param forgottenUpTo the {@link ProducerStates#forgottenUpTo} that applies to existing snapshots
      */
-    ProducerStates load(Segments segments, long logStartOffset, long believedBelow, long forgottenUpTo) {
+    ProducerStates load(Segments segments, long logStartOffset, long trustedBelow, long forgottenUpTo) {
         ProducerStates producers = new ProducerStates(limits);
-        long from = restore(producers, segments, logStartOffset, lowestDoubt(segments, believedBelow), forgottenUpTo);
+        long from = restore(
+                producers, segments, logStartOffset, firstUntrustedOffset(segments, trustedBelow), forgottenUpTo);
         segments.forgetAbortedFrom(from);
         segments.walk(from, batch -> {
             CompletedTransaction ended = producers.append(batch, batch.maxTimestamp());
@@ -42,16 +43,16 @@ record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits li
         return producers;
     }
 
-    private static long lowestDoubt(Segments segments, long believedBelow) {
+    private static long firstUntrustedOffset(Segments segments, long trustedBelow) {
         for (Segment segment : segments.all()) {
-            if (segment.baseOffset() < believedBelow && !segment.aborted().isSound()) {
+            if (segment.baseOffset() < trustedBelow && !segment.aborted().isSound()) {
                 return segment.baseOffset();
             }
         }
-        return believedBelow;
+        return trustedBelow;
     }
 
-    /** Loads the latest sound snapshot at or below {@code atMost}; returns where to replay from. */
+    /** Loads the latest valid snapshot at or below {@code atMost}. Returns the offset to replay from. */
     private long restore(
             ProducerStates producers, Segments segments, long logStartOffset, long atMost, long forgottenUpTo) {
         long[] offsets = listing.offsets(SegmentFiles.PRODUCER_SNAPSHOT);
@@ -80,7 +81,7 @@ record ProducerLoader(Workbench bench, SegmentListing listing, ProducerLimits li
                     return offset;
                 }
             } catch (CorruptSnapshotException e) {
-                bench.disk().delete(file); // derived: an older one or the log itself says the same
+                bench.disk().delete(file); // an older snapshot or the log has the same information
             }
         }
         long start = Math.max(logStartOffset, segments.first().baseOffset());

@@ -10,11 +10,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * What stays in memory of an unloaded log, because its files may not have it.
+ * The state of an unloaded log that stays in memory, because its files may lack it.
  *
- * @param epochs the history of its leader epochs
- * @param producers the content of a {@link ProducerSnapshot} at the end of the log
- * @param heardMs when each of them wrote last
+ * @param epochs the leader epoch history
+ * @param producers an encoded {@link ProducerSnapshot} at the end of the log
+ * @param heardMs the last write time of each producer
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RestingLog(LeaderEpochs epochs, byte[] producers, long[] heardMs) {
@@ -24,7 +24,7 @@ public record RestingLog(LeaderEpochs epochs, byte[] producers, long[] heardMs) 
 
     private static final long[] NEVER = {};
 
-    /** Of a log that was just created. */
+    /** Returns the summary of a new log. */
     public static RestingLog empty() {
         return new RestingLog(new LeaderEpochs(), NO_PRODUCERS, NEVER);
     }
@@ -42,7 +42,7 @@ public record RestingLog(LeaderEpochs epochs, byte[] producers, long[] heardMs) 
             restored.load(
                     ProducerSnapshot.decode(ByteBuffer.wrap(producers)), endOffset, forgottenUpTo, heardMs, nowMs);
         } catch (CorruptSnapshotException e) {
-            throw new IllegalStateException("what was in memory has changed", e);
+            throw new IllegalStateException("the in-memory producer snapshot is corrupt", e);
         }
         return restored;
     }

@@ -14,8 +14,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What one shard writes down, now and then, about all its partitions of one log directory: so that a start after a crash knows
- * what is synced, and a start after a clean stop opens no partition at all. Big-endian:
+ * A shard's periodic checkpoint of its partitions in one log directory. After a crash it gives the recovery points.
+ * After a clean shutdown it lets the node start without opening any partition. Big-endian:
  *
  * <pre>
  *  at  size  field
@@ -29,17 +29,17 @@ import org.apache.kafka.common.Uuid;
  *            16  topic id
  *             8  log start offset
  *             8  recovery point: the end (exclusive) of what is synced
- *             8  end offset     } true only while the clean-stop marker (-1: not looked at since a crash)
+ *             8  end offset     } true only while the clean-stop marker (-1: not recovered since a crash)
  *             8  bytes in all   } of this very file is there
  *             8  journal floor: entries up to that sequence no longer concern the log
- *             8  cleaned end (exclusive): compaction has done with all below
+ *             8  cleaned end (exclusive): all below is compacted
  *             8  the greatest id of a producer that the log may have forgotten; not in version 2
  *             2  number of leader epochs that are not in the log's own file yet, and for each
  *                4  epoch, 8  start offset
  *  last    4  CRC-32C of all before
  * </pre>
  *
- * The marker, {@code shard-N.clean}, holds the CRC of the checkpoint it vouches for. It is removed, and the directory synced,
+ * The marker, {@code shard-N.clean}, holds the CRC of its checkpoint. It is removed, and the directory synced,
  * before anything is written after a start (KAFKA-10471).
  *
  * @param sequence greater than that of every checkpoint before it, of any shard of the node's earlier starts
@@ -57,10 +57,10 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
     private static final int ENTRY_FIXED_BYTES = 2 + 4 + 16 + 7 * 8 + 2;
     private static final int EPOCH_BYTES = 4 + 8;
 
-    /** Which log it is, and what is said of it. */
+    /** The identity and the checkpointed state of one log. */
     public record Entry(TopicPartition partition, Uuid topicId, LogCheckpoint log) {
 
-        /** Says that there is no such log here any more, whatever older checkpoints say. */
+        /** Returns a tombstone, which overrides the partition's entries in older checkpoints. */
         public static Entry gone(TopicPartition partition) {
             return new Entry(partition, Uuid.ZERO_UUID, LogCheckpoint.empty(0));
         }
@@ -79,15 +79,16 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
     }
 
     /**
-     * A small checkpoint beside the shard's: of a few partitions, of which it knows more. An older one than that of the shard itself does not count.
+     * Returns the file name of an incremental checkpoint. It is ignored if it is older than the shard's full
+     * checkpoint.
      *
-     * @param tier {@link CheckpointTiers.Part#tier}
+     * @param tier see {@link CheckpointTiers.Part#tier}
      */
     public static String file(int shard, int tier) {
         return PREFIX + shard + "." + tier + SUFFIX;
     }
 
-    /** The name of the shard's own checkpoint, if {@code name} is that of a small one beside it, or else the same name. */
+    /** Returns the file name of the shard's full checkpoint, given the name of any of its checkpoints. */
     public static String wholeFile(String name) {
         return name.substring(0, name.indexOf('.')) + SUFFIX;
     }
@@ -122,7 +123,7 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
         return bytes.array();
     }
 
-    /** Empty if the content is torn or of another version: then nothing is known. */
+    /** Returns the checkpoint, or empty if the content is torn or has an unknown version. */
     public static Optional<ShardCheckpoint> decode(byte[] content) {
         if (content.length < HEADER_BYTES + 4) {
             return Optional.empty();
@@ -170,7 +171,7 @@ public record ShardCheckpoint(long sequence, List<Entry> entries) {
         return epochs;
     }
 
-    /** What the marker of a clean stop holds for a checkpoint with that content. */
+    /** Returns the content of the clean-shutdown marker for this encoded checkpoint. */
     public static byte[] marker(byte[] content) {
         return Long.toHexString(crc(content, content.length)).getBytes(StandardCharsets.US_ASCII);
     }

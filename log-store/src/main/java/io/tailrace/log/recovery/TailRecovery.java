@@ -14,16 +14,16 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Finds where a log ends. Segments wholly below the recovery point are taken as they are; from there on every batch is
- * checked. A segment is dropped if it comes after a torn one, or after a gap without a {@link GapMarker}: it was never synced.
+ * Finds where a log ends. Segments wholly below the recovery point are trusted; from there on every batch is checked. A
+ * segment is dropped if it comes after a torn one, or after a gap without a {@link GapMarker}: it was never synced.
  */
 final class TailRecovery {
 
     /**
-     * @param segments from the oldest to the active one, at least one
-     * @param checkedFromOffset batches from here on were checked
-     * @param isClean the log ended at its recovery point
-     * @param isChanged something was cut off
+     * @param segments from the oldest to the active one; at least one
+     * @param checkedFromOffset the first offset that was validated
+     * @param isClean whether the log ended exactly at its recovery point
+     * @param isChanged whether data was truncated
      */
     record Recovered(List<Segment> segments, long checkedFromOffset, boolean isClean, boolean isChanged) {}
 
@@ -51,7 +51,7 @@ final class TailRecovery {
             return new Recovered(List.of(empty), logStartOffset, true, false);
         }
         int firstChecked = firstChecked(bases, recoveryPoint);
-        List<Segment> segments = believe(bases, firstChecked);
+        List<Segment> segments = trust(bases, firstChecked);
         long checkedFrom = bases[firstChecked];
         boolean sound = true;
         for (int i = firstChecked; i < bases.length; i++) {
@@ -62,7 +62,7 @@ final class TailRecovery {
                 continue;
             }
             Segment segment = Segment.existing(bench, listing, bases[i]);
-            int entry = i == firstChecked ? segment.believableEntry(recoveryPoint) : -1;
+            int entry = i == firstChecked ? segment.trustedEntry(recoveryPoint) : -1;
             sound = check(segment, entry, recoveryPoint);
             if (entry >= 0) {
                 checkedFrom = Math.min(recoveryPoint, segment.endOffset());
@@ -80,15 +80,15 @@ final class TailRecovery {
         return baseOffset == previous.endOffset() || listing.has(GapMarker.name(previous.endOffset(), baseOffset));
     }
 
-    /** The segments of a log that this process wrote and knows the end of. */
+    /** Reopens the segments of a log that this process unloaded at {@code endOffset}. */
     List<Segment> resume(long endOffset) {
         long[] bases = listing.offsets(SegmentFiles.LOG);
         if (bases.length == 0) {
             return List.of(Segment.create(bench, listing.directory(), endOffset)); // nothing was ever written
         }
-        List<Segment> segments = believe(bases, bases.length - 1);
+        List<Segment> segments = trust(bases, bases.length - 1);
         Segment active = Segment.existing(bench, listing, bases[bases.length - 1]);
-        check(active, active.believableEntry(endOffset), endOffset);
+        check(active, active.trustedEntry(endOffset), endOffset);
         if (changed || active.endOffset() != endOffset) {
             throw LogLoader.corrupt("the log ends at " + active.endOffset() + " in its files, and ended at " + endOffset
                     + " when it was last used");
@@ -97,18 +97,18 @@ final class TailRecovery {
         return segments;
     }
 
-    /** The first {@code count} segments, as they are. */
-    private List<Segment> believe(long[] bases, int count) {
+    /** Opens the first {@code count} segments without validating their batches. */
+    private List<Segment> trust(long[] bases, int count) {
         List<Segment> segments = new ArrayList<>(bases.length);
         for (int i = 0; i < count; i++) {
             Segment sealed = Segment.existing(bench, listing, bases[i]);
-            sealed.believe(bases[i + 1], config.indexIntervalBytes());
+            sealed.trust(bases[i + 1], config.indexIntervalBytes());
             segments.add(sealed);
         }
         return segments;
     }
 
-    /** The last segment that begins below the recovery point, or the first one there is. */
+    /** Returns the index of the last segment that starts below the recovery point, or 0. */
     private static int firstChecked(long[] bases, long recoveryPoint) {
         int index = 0;
         while (index + 1 < bases.length && bases[index + 1] < recoveryPoint) {
@@ -122,14 +122,14 @@ final class TailRecovery {
         SegmentScan scan = new SegmentScan(segment, size, leaderEpoch);
         boolean sound = scan.run(entry, config.indexIntervalBytes());
         if (entry >= 0 && segment.endOffset() < recoveryPoint) {
-            // Either the index led astray or promised bytes are gone: from the start it will show.
+            // Either the index is wrong or synced data is lost. A scan from the start shows which.
             scan = new SegmentScan(segment, size, leaderEpoch);
             sound = scan.run(-1, config.indexIntervalBytes());
         }
         leaderEpoch = scan.leaderEpoch();
         if (!sound && segment.endOffset() < recoveryPoint) {
             throw LogLoader.corrupt("the batch after offset " + segment.endOffset() + " of " + segment
-                    + " is damaged; it was synced, as all up to " + recoveryPoint);
+                    + " is damaged, although the log was synced up to " + recoveryPoint);
         }
         if (!sound) {
             changed = true;

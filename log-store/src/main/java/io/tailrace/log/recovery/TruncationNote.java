@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Says that a log was cut below a recovery point that is already written down. It is made durable in the partition's directory
- * before the cut; a start after a crash then does not take the missing batches for lost ones. It is believed unless there is
- * a checkpoint younger than it.
+ * Records that a log was truncated below its checkpointed recovery point. The note is durable in the partition's
+ * directory before the truncation, so that recovery does not report the missing batches as lost. A newer checkpoint
+ * supersedes it.
  *
  * <pre>
  * 0                   version
@@ -24,7 +24,10 @@ public record TruncationNote(long checkpointSequence, long recoveryPoint, long l
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Empty if it cannot be read: as it is written whole, someone else has been at it. */
+    /**
+     * Returns the note, or empty if it is malformed. It is written atomically, so only an external change can cause
+     * that.
+     */
     public static Optional<TruncationNote> decode(byte[] content) {
         String[] fields = new String(content, StandardCharsets.UTF_8).split("[ \n]");
         if (fields.length != 5 || !fields[0].equals("0")) {

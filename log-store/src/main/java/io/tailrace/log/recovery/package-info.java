@@ -2,7 +2,7 @@
 /**
  * Loads a log from its files: what a start must read, trust, repair or reject. Start reading at {@code LogLoader}.
  *
- * <p>Thread contract: the shard's thread, but for {@code DurableFile}, which any thread may use.
+ * <p>Thread contract: the shard thread, except for {@code DurableFile}, which any thread may use.
  */
 @NullMarked
 package io.tailrace.log.recovery;

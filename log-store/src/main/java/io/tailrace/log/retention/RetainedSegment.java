@@ -2,11 +2,9 @@
 package io.tailrace.log.retention;
 
 /**
- * What retention needs to know of a segment.
+ * The retention policy's view of a segment.
  *
- * @param baseOffset of its first record, were none removed
- * @param endOffset exclusive; the next segment's base offset, or the log's end
- * @param sizeBytes of its records
- * @param newestMs the greatest timestamp of its records or, if none has one, when its file was written last
+ * @param endOffset the next segment's base offset, or the log end offset
+ * @param newestMs the greatest record timestamp, or the file's modification time if no record has one
  */
 public record RetainedSegment(long baseOffset, long endOffset, long sizeBytes, long newestMs) {}

@@ -5,23 +5,24 @@ import io.tailrace.log.LogConfig.RetentionConfig;
 import java.util.List;
 
 /**
- * How many of the oldest segments go: always a prefix of the log, whole segments only, and never one that reaches above the
- * high watermark (KAFKA-5634) however old it is.
+ * Decides how many of the oldest segments to delete. It deletes only a prefix of whole segments, and never one that
+ * extends above the high watermark (KAFKA-5634).
  *
- * <p>A segment goes if all its records lie below the log's start, whatever the topic's policy is; and with {@code
- * cleanup.policy=delete} if its newest record is older than {@code retention.ms}, or if the log without it still has at least
- * {@code retention.bytes}. Time is that of the records, so that one record from the future keeps its segment, as in Kafka. A
- * segment whose records have no time, or that compaction has left empty, is as old as its file.
+ * <p>A segment below the log start offset is always deleted. With {@code cleanup.policy=delete}, a segment is also
+ * deleted if its newest record is older than {@code retention.ms}, or if the rest of the log has at least
+ * {@code retention.bytes}. As in Kafka, one record with a future timestamp keeps its segment. A segment without
+ * timestamps uses its file's modification time.
  */
 public final class RetentionPolicy {
 
     private RetentionPolicy() {}
 
     /**
-     * How many segments may be deleted, from the first on.
+     * Returns how many of the oldest segments may be deleted.
      *
      * @param segments the whole log in the order of offsets, the active segment last
-     * @return at most {@code segments.size()}; if all, the caller rolls first, so that the log keeps an (empty) active segment
+     * @return at most {@code segments.size()}; if all, the caller rolls first, so that the log keeps an (empty) active
+     *     segment
      */
     public static int deletable(
             List<RetainedSegment> segments,

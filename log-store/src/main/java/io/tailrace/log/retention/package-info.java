@@ -2,7 +2,7 @@
 /**
  * Decides which segments of a log have expired. Start reading at {@code RetentionPolicy}.
  *
- * <p>Pure functions over what is known of the segments.
+ * <p>It contains only pure functions.
  */
 @NullMarked
 package io.tailrace.log.retention;

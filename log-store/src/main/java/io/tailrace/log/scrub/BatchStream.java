@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Checks batches as their bytes come by, without ever holding one. What holds from batch to batch is kept from segment to segment. */
+/** Validates a stream of batches without buffering any of them. The ordering checks continue across segments. */
 final class BatchStream {
 
     private final CRC32C crc = new CRC32C();
@@ -26,14 +26,16 @@ final class BatchStream {
     private int bytesLeft;
     private int expectedCrc;
 
-    /** Where the batch that is being looked at begins, relative to the chunk; below 0 if it began in an earlier one. */
+    /**
+     * The start of the current batch, relative to the chunk. It is negative if the batch started in an earlier chunk.
+     */
     private long began;
 
     /**
-     * A segment begins.
+     * Starts the next segment.
      *
-     * @param baseOffset of it; no batch begins below
-     * @param endOffset exclusive: where the next segment begins
+     * @param baseOffset the segment's base offset
+     * @param endOffset the next segment's base offset
      */
     void begin(long baseOffset, long endOffset) {
         offset = Math.max(offset, baseOffset);
@@ -46,10 +48,10 @@ final class BatchStream {
     }
 
     /**
-     * Takes the next bytes of the segment, as many as it can; an incomplete header is left for the next time.
+     * Consumes the next bytes of the segment. An incomplete header stays in the buffer for the next call.
      *
-     * @param last whether the segment has no more
-     * @return what is wrong, or null
+     * @param last whether these are the segment's last bytes
+     * @return a description of the damage, or null
      */
     @Nullable
     String take(ByteBuffer bytes, boolean last) {
@@ -83,7 +85,7 @@ final class BatchStream {
         return null;
     }
 
-    /** Leaves the position where the CRC begins. */
+    /** Validates a batch header, and advances to the first byte that the CRC covers. Returns the damage, or null. */
     private @Nullable String header(ByteBuffer bytes) {
         int at = bytes.position();
         long baseOffset = bytes.getLong(at + BASE_OFFSET);
@@ -91,7 +93,7 @@ final class BatchStream {
         int batchEpoch = bytes.getInt(at + PARTITION_LEADER_EPOCH);
         int delta = bytes.getInt(at + LAST_OFFSET_DELTA);
         if (bytes.get(at + MAGIC) != CURRENT_MAGIC || length < HEADER_BYTES - PREFIX_BYTES) {
-            return "no batch begins";
+            return "invalid batch header";
         }
         if (delta < 0 || baseOffset < offset || baseOffset + delta >= ceiling) {
             return "offsets " + baseOffset + " to " + (baseOffset + delta) + " are not in " + offset + " to " + ceiling;

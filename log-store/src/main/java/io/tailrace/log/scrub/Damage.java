@@ -2,11 +2,11 @@
 package io.tailrace.log.scrub;
 
 /**
- * The first place of a log that cannot have been written so.
+ * The first corruption found in a log.
  *
- * @param segment base offset of the segment
- * @param sizeBytes of the segment, so that one that has changed meanwhile is not taken for the same
- * @param position of the batch in it, bytes
- * @param what is wrong, for people
+ * @param segment the segment's base offset
+ * @param sizeBytes the segment's size, to detect a change between two scrubs
+ * @param position the byte position of the corrupt batch
+ * @param what a description for the operator
  */
 public record Damage(long segment, long sizeBytes, long position, String what) {}

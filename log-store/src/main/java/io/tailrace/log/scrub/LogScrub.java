@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogScrub implements AutoCloseable {
 
-    /** Few large reads. */
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final Disk disk;
@@ -38,7 +37,7 @@ public final class LogScrub implements AutoCloseable {
     private long position;
     private @Nullable Damage damage;
 
-    /** @param directory of the partition; one that is not there has nothing to be checked */
+    /** @param directory the partition's directory; a missing one counts as empty */
     public LogScrub(Disk disk, Path directory) {
         this.disk = disk;
         this.directory = directory;
@@ -46,9 +45,9 @@ public final class LogScrub implements AutoCloseable {
     }
 
     /**
-     * Works on: reads one chunk at most.
+     * Reads at most one chunk.
      *
-     * @return whether it is done: at the end, or at the first damage
+     * @return true at the end of the log, or at the first damage
      */
     public boolean step() {
         if (damage != null || next >= segments.length - 1) {
@@ -85,8 +84,8 @@ public final class LogScrub implements AutoCloseable {
         if (wrong != null) {
             damaged(segment, position - read + batches.batchBegan(), wrong);
         } else {
-            position -= chunk.remaining(); // the beginning of a header: read again with the rest
-            if (position >= sizeBytes || read == 0) { // cut meanwhile
+            position -= chunk.remaining(); // a partial header is read again with the next chunk
+            if (position >= sizeBytes || read == 0) { // a read of 0 bytes means that the file was truncated meanwhile
                 closeFile();
             }
         }
@@ -97,17 +96,16 @@ public final class LogScrub implements AutoCloseable {
         closeFile();
     }
 
-    /** What was found; empty if all is well, or not all is read. */
+    /** Returns the damage found so far, if any. */
     public Optional<Damage> damage() {
         return Optional.ofNullable(damage);
     }
 
-    /** What was read so far. */
     public long bytesRead() {
         return bytes;
     }
 
-    /** Whether two looks, one after the other, found the same: then it is no segment that was changing. */
+    /** Returns true if two consecutive scrubs found the same damage, which rules out a concurrent change. */
     public static boolean isSame(Optional<Damage> first, Optional<Damage> second) {
         return first.isPresent() && first.equals(second);
     }

@@ -2,7 +2,7 @@
 /**
  * Looks for corruption in stored records that no client reads. Start reading at {@link io.tailrace.log.scrub.LogScrub}.
  *
- * <p>Single-threaded; on any thread, since files are read through descriptors of its own and nothing of a log is touched.
+ * <p>A scrub may run on any one thread, because it opens its own files and shares no state with the log.
  */
 @NullMarked
 package io.tailrace.log.scrub;

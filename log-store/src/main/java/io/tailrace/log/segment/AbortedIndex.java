@@ -11,7 +11,7 @@ import io.tailrace.log.txn.CorruptIndexException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The transaction index of one segment and its file, read when it is first asked for, and there only if it has entries. */
+/** The transaction index of one segment. It is loaded lazily, and its file is created only for the first entry. */
 public final class AbortedIndex {
 
     private final Handle handle;
@@ -49,7 +49,7 @@ public final class AbortedIndex {
                 : AbortedTransactions.Lookup.NOTHING_YET;
     }
 
-    /** Whether the file, if there is one, can be read. */
+    /** Returns true if the file is absent or valid. */
     public boolean isSound() {
         try {
             loaded();
@@ -62,7 +62,7 @@ public final class AbortedIndex {
         }
     }
 
-    /** Forgets all entries, before they are added again. */
+    /** Removes all entries, before the index is rebuilt. */
     public void clear() {
         entries = new AbortedTransactions();
         isChanged = isInFile;
@@ -76,7 +76,7 @@ public final class AbortedIndex {
         }
     }
 
-    /** Whether there was anything to write. */
+    /** Writes the index if it has changed. Returns true if it wrote. */
     boolean flush() {
         boolean writes = isChanged;
         if (writes) {

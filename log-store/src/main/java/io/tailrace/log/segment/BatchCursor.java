@@ -26,7 +26,9 @@ final class BatchCursor {
     private long nextPosition;
     private long end;
 
-    /** Before the first batch of {@code [from, end)}; {@code from} must be where a batch starts. */
+    /**
+     * Positions the cursor before the first batch of {@code [from, end)}. {@code from} must be the start of a batch.
+     */
     void start(OpenFiles.Handle handle, long from, long end) {
         this.handle = handle;
         this.windowStart = from;
@@ -39,7 +41,7 @@ final class BatchCursor {
     /**
      * Moves to the next header.
      *
-     * @throws StorageException of kind CORRUPT if what is there is no batch
+     * @throws StorageException of kind CORRUPT if the header is invalid
      */
     boolean next() {
         long start = nextPosition;
@@ -65,12 +67,12 @@ final class BatchCursor {
         return true;
     }
 
-    /** The header; valid until the next move, and without its records. */
+    /** Returns the current header, without its records. It is valid until the cursor moves. */
     RecordBatchView batch() {
         return view;
     }
 
-    /** The batch with its records, in memory of its own; for the few that are read. */
+    /** Reads the current batch with its records into a new buffer. */
     RecordBatchView wholeBatch() {
         ByteBuffer bytes = ByteBuffer.allocate(view.sizeInBytes());
         if (file().read(bytes, position) != bytes.capacity()) {
@@ -81,12 +83,12 @@ final class BatchCursor {
         return whole;
     }
 
-    /** Where the batch starts in the file. */
+    /** Returns the file position of the current batch. */
     long position() {
         return position;
     }
 
-    /** Where the batch ends, exclusive. */
+    /** Returns the file position after the current batch. */
     long nextPosition() {
         return nextPosition;
     }

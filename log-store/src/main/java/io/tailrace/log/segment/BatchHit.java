@@ -4,10 +4,9 @@ package io.tailrace.log.segment;
 import java.nio.ByteBuffer;
 
 /**
- * A batch that was found and read.
+ * A batch that a search found.
  *
- * @param baseOffset of the batch
  * @param endOffset exclusive
- * @param bytes of the whole batch, in memory of its own
+ * @param bytes a copy of the whole batch
  */
 public record BatchHit(long baseOffset, long endOffset, ByteBuffer bytes) {}

@@ -3,15 +3,15 @@ package io.tailrace.log.segment;
 
 import java.util.function.IntPredicate;
 
-/** The one binary search of indexes and of the row of segments. */
+/** Binary search over index entries and segments. */
 final class Bisection {
 
     private Bisection() {}
 
     /**
-     * The first of {@code count} entries that passes the test; {@code count} if none does.
+     * Returns the index of the first entry that passes the test, or {@code count} if none does.
      *
-     * @param test once it is passed by an entry, it is by all after it
+     * @param test must be monotonic: if an entry passes, all later ones do
      */
     static int first(int count, IntPredicate test) {
         int low = 0;

@@ -2,19 +2,19 @@
 package io.tailrace.log.segment;
 
 /**
- * How much space is preallocated after the batches of an active segment. Each new extent and each change of length costs the file
- * system work, so one large piece is cheaper than many small ones. The space holds zeros, and is released when the segment is
- * sealed or idle for a moment.
+ * How much space is preallocated after the batches of an active segment. Each new extent and each change of length
+ * costs the file system work, so one large piece is cheaper than many small ones. The space holds zeros, and is
+ * released when the segment is sealed or idle for a moment.
  *
- * @param smallestBytes less is not worth it
- * @param largestBytes never more
+ * @param smallestBytes a smaller preallocation is skipped
+ * @param largestBytes the maximum preallocation
  */
 public record FileRoom(int smallestBytes, int largestBytes) {
 
     /** A quarter of the segment at most, so that small logs stay small. */
     private static final int SHARE = 4;
 
-    /** A segment has room from 64 KiB on. */
+    /** Preallocates space for segments of at least 64 KiB. */
     public static final FileRoom DEFAULT = new FileRoom(16 << 10, 256 << 10);
 
     public FileRoom {
@@ -23,7 +23,7 @@ public record FileRoom(int smallestBytes, int largestBytes) {
         }
     }
 
-    /** Where the file of a segment is to end that has so many bytes of batches. */
+    /** Returns the file length, including preallocation, for a segment with {@code sizeBytes} of batches. */
     long fileEnd(long sizeBytes) {
         long piece = Math.min(largestBytes, Long.highestOneBit(sizeBytes) / SHARE);
         return piece < smallestBytes ? sizeBytes : (sizeBytes + piece - 1) / piece * piece;

@@ -14,7 +14,7 @@ public final class GapMarker {
 
     private GapMarker() {}
 
-    /** The name for a gap from {@code endOffset} up to the segment at {@code baseOffset}. */
+    /** Returns the marker's name for a gap from {@code endOffset} up to the segment at {@code baseOffset}. */
     public static String name(long endOffset, long baseOffset) {
         return SegmentFiles.name(baseOffset, "." + endOffset + SUFFIX);
     }
@@ -24,7 +24,7 @@ public final class GapMarker {
                 .close();
     }
 
-    /** Whether the file is a marker of a segment that no longer exists. */
+    /** Returns true if the file is a marker of a segment that no longer exists. */
     public static boolean isStale(String name, SegmentListing listing) {
         return name.endsWith(SUFFIX) && !listing.has(name.substring(0, name.indexOf('.')) + SegmentFiles.LOG);
     }

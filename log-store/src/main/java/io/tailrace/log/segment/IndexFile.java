@@ -7,15 +7,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append-only file of fixed-size entries that is not mapped and not held in memory: the newest entries wait in a small
- * buffer until it is full or the segment is sealed, the rest is read through one page that all indexes of a shard share.
+ * An append-only file of fixed-size entries that is not mapped and not held in memory: the newest entries wait in a
+ * small buffer until it is full or the segment is sealed, the rest is read through one page that all indexes of a shard
+ * share.
  *
- * <p>Nothing here is synced before the segment is sealed: an index is derived from its segment, and rebuilt from it when it
- * is missing, short or wrong. Not mapping it keeps idle partitions free, and a full disk an error instead of a SIGBUS.
+ * <p>The file is not synced before the segment is sealed: an index is derived from its segment, and rebuilt from it
+ * when it is missing, short or wrong. Not mapping it keeps idle partitions free, and a full disk an error instead of a
+ * SIGBUS.
  */
 final class IndexFile {
 
-    private static final int INITIAL_PENDING_BYTES = 240; // both divide by 8 and by 12, the two entry sizes
+    private static final int INITIAL_PENDING_BYTES = 240; // both sizes are multiples of the entry sizes, 8 and 12
     private static final int MAX_PENDING_BYTES = 4080;
 
     private final Handle handle;
@@ -25,7 +27,10 @@ final class IndexFile {
     private boolean isInFile;
     private @Nullable ByteBuffer pending;
 
-    /** @param sizeBytes of the file as it is, -1 if there is none; a torn entry at its end is ignored and overwritten */
+    /**
+     * @param sizeBytes the file's current size, or -1 if it does not exist. A torn last entry is ignored and
+     *     overwritten
+     */
     IndexFile(Handle handle, int entryBytes, IndexPage page, long sizeBytes) {
         this.handle = handle;
         this.entryBytes = entryBytes;
@@ -56,7 +61,7 @@ final class IndexFile {
         return inPending >= 0 ? pending().getInt(inPending * entryBytes + field) : page.intAt(this, entry, field);
     }
 
-    /** Room for one entry, which the caller fills; it counts from then on. */
+    /** Returns a buffer with space for one entry, which the caller must write. */
     ByteBuffer add() {
         ByteBuffer buffer = pending();
         if (buffer.remaining() >= entryBytes) {
@@ -72,13 +77,13 @@ final class IndexFile {
         return larger;
     }
 
-    /** Whether entries are in memory only. */
+    /** Returns true if some entries are not in the file yet. */
     boolean isWaiting() {
         ByteBuffer buffer = pending;
         return buffer != null && buffer.position() > 0;
     }
 
-    /** Writes what waits to the file, creating it if need be. */
+    /** Writes the pending entries, creating the file if necessary. */
     void flush() {
         ByteBuffer buffer = pending;
         if (buffer == null || buffer.position() == 0) {
@@ -111,7 +116,7 @@ final class IndexFile {
         handle.use().truncate((long) count * entryBytes);
     }
 
-    /** Lets go of memory and files; entries that wait are lost unless flushed. */
+    /** Releases the buffer and the file. Unflushed entries are lost. */
     void close() {
         page.invalidate(this);
         pending = null;

@@ -6,7 +6,7 @@ import io.tailrace.log.disk.StorageException.Kind;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The one page of index entries that a shard holds in memory: the last steps of a binary search fall into it. */
+/** A one-page cache of index entries, shared by a shard. It serves the last steps of a binary search. */
 final class IndexPage {
 
     static final int PAGE_BYTES = 4080; // a whole number of entries of either size
@@ -30,7 +30,7 @@ final class IndexPage {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // the page belongs to an index, not to an equal one
+    @SuppressWarnings("ReferenceEquality") // indexes are compared by identity
     private int load(IndexFile index, int entry) {
         if (owner != index || entry < firstEntry || entry >= firstEntry + entries) {
             int perPage = PAGE_BYTES / index.entryBytes();
@@ -39,7 +39,7 @@ final class IndexPage {
             owner = null;
             bytes.clear().limit(wanted);
             if (index.handle().use().read(bytes, (long) first * index.entryBytes()) != wanted) {
-                throw new StorageException(Kind.CORRUPT, index.handle().path() + " has become shorter");
+                throw new StorageException(Kind.CORRUPT, index.handle().path() + " was truncated unexpectedly");
             }
             bytes.clear();
             owner = index;

@@ -4,7 +4,8 @@ package io.tailrace.log.segment;
 import io.tailrace.log.segment.OpenFiles.Handle;
 
 /**
- * Where in a segment an offset lies, roughly: an entry about every {@code index.interval.bytes}. Kafka's {@code .index}.
+ * A sparse index from offsets to file positions (Kafka's {@code .index}), with an entry per
+ * {@code index.interval.bytes}.
  *
  * <pre>
  *  at  size  field
@@ -12,8 +13,8 @@ import io.tailrace.log.segment.OpenFiles.Handle;
  *   4     4  position of that batch's first byte in the segment
  * </pre>
  *
- * Both rise from entry to entry. A lookup takes the greatest entry that is not above the offset and reads headers from there. The
- * batch at that entry ends at or before the offset, so the wanted batch is that one or a later one.
+ * Both rise from entry to entry. A lookup takes the greatest entry that is not above the offset and reads headers from
+ * there. The batch at that entry ends at or before the offset, so the wanted batch is that one or a later one.
  */
 final class OffsetIndex {
 
@@ -43,17 +44,17 @@ final class OffsetIndex {
         return file.intAt(entry, 4);
     }
 
-    /** The greatest entry whose offset is at most {@code offset}, or -1. */
+    /** Returns the last entry whose offset is at most {@code offset}, or -1. */
     int floorOffset(long offset) {
         return Bisection.first(file.count(), entry -> offsetAt(entry) > offset) - 1;
     }
 
-    /** The greatest entry whose position is at most {@code position}, or -1. */
+    /** Returns the last entry whose position is at most {@code position}, or -1. */
     int floorPosition(long position) {
         return Bisection.first(file.count(), entry -> positionAt(entry) > position) - 1;
     }
 
-    /** Whether the last entry can be true of a segment of that size; a cheap test that catches a foreign or torn file. */
+    /** Returns true if the last entry fits a segment of this size. This cheap test detects a foreign or torn file. */
     boolean isPlausible(long segmentBytes) {
         int last = file.count() - 1;
         return last < 0 || (offsetAt(last) >= baseOffset && positionAt(last) > 0 && positionAt(last) < segmentBytes);

@@ -9,19 +9,17 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files a shard keeps open between uses: at most {@code capacity}, the least recently used go first. An idle log holds no
- * file.
+ * A shard's LRU cache of at most {@code capacity} open files. An idle log holds no file.
  *
- * <p>A pinned {@link Handle} has unsynced bytes and stays open, even beyond the capacity. The kernel reports a failed write-back
- * only to descriptors that were open at the time, so a file is synced through the descriptor that wrote it.
+ * <p>A pinned {@link Handle} has unsynced bytes and stays open, even beyond the capacity. The kernel reports a failed
+ * write-back only to descriptors that were open at the time, so a file is synced through the descriptor that wrote it.
  */
 public final class OpenFiles {
 
     private final Disk disk;
     private final int capacity;
-    // Two rings, so that closing what was not used for longest never has to look past what must stay open. Their
-    // sentinels' next is the
-    // most, previous the least recently used.
+    // Separate rings for unpinned and pinned files, so that eviction never skips entries. A sentinel's next is the most
+    // recently used handle, and its previous the least.
     private final Handle closeable = new Handle(Path.of(""), 0, "");
     private final Handle kept = new Handle(Path.of(""), 0, "");
     private int open;
@@ -35,12 +33,11 @@ public final class OpenFiles {
         return disk;
     }
 
-    /** How many files are open now. */
     public int openCount() {
         return open;
     }
 
-    /** A file of a segment, which is opened when it is first used. */
+    /** Returns a handle for a segment's file, which is opened on first use. */
     public Handle handle(Path directory, long baseOffset, String suffix) {
         return new Handle(directory, baseOffset, suffix);
     }
@@ -57,14 +54,17 @@ public final class OpenFiles {
         }
     }
 
-    /** Closes what was not used for longest; never what is being used now. */
+    /** Closes the least recently used files above the capacity, but never the most recent one. */
     private void evict() {
         while (open > capacity && closeable.previous != closeable.next) {
             closeable.previous.close();
         }
     }
 
-    /** One file of the shard, open or not. Its path is made when it is needed, since there are four to a segment. */
+    /**
+     * One file of the shard, open or closed. It computes its path on demand to save memory, as each segment has four
+     * handles.
+     */
     public final class Handle {
 
         private final Path directory;
@@ -72,7 +72,7 @@ public final class OpenFiles {
         private final String suffix;
         private @Nullable SharedFile shared;
         private boolean pinned;
-        // Linked only while open, which is when a ring reads them.
+        // A handle is in a ring only while its file is open.
         private Handle previous = this;
         private Handle next = this;
 
@@ -86,8 +86,8 @@ public final class OpenFiles {
             return directory.resolve(SegmentFiles.name(baseOffset, suffix));
         }
 
-        /** Whether the other one is of the same file. */
-        boolean isTwinOf(Handle other) {
+        /** Returns true if both handles refer to the same file. */
+        boolean isSameFile(Handle other) {
             return baseOffset == other.baseOffset && suffix.equals(other.suffix) && directory.equals(other.directory);
         }
 
@@ -95,17 +95,17 @@ public final class OpenFiles {
             return shared != null;
         }
 
-        /** The file, which must exist, for reading and writing. Valid until another handle is used. */
+        /** Returns the existing file for reading and writing. It is valid until another handle is used. */
         public DiskFile use() {
             return touch(OpenMode.WRITE).file();
         }
 
-        /** As {@link #use}, but creates the file when it is missing. */
+        /** Like {@link #use}, but creates the file when it is missing. */
         public DiskFile create() {
             return touch(OpenMode.CREATE).file();
         }
 
-        /** The file with a new reference, which the caller must release. */
+        /** Returns the file with a new reference, which the caller must release. */
         public SharedFile share() {
             return touch(OpenMode.WRITE).retain();
         }

@@ -5,17 +5,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where recent appends began and recent reads ended: a consumer that keeps up, and a high watermark that follows, ask for just
- * these, and need neither the index nor the file to find them.
+ * Caches the positions of recent appends and reads. Caught-up consumers and the high watermark ask for exactly these
+ * offsets, so they need no index lookup.
  *
- * <p>A pair (offset, position) says: batches below the position end at or below the offset, batches from it on lie at or above.
+ * <p>For a pair (offset, position), batches before the position end at or below the offset, and later batches start at
+ * or above it.
  */
 final class PositionHints {
 
-    private static final int MOST = 16;
+    private static final int MAX_HINTS = 16;
 
-    /** A log that is seldom used needs few. */
-    private static final int FIRST = 2;
+    /** The initial capacity is small, because most logs are rarely used. */
+    private static final int INITIAL_HINTS = 2;
 
     private long @Nullable [] pairs;
     private int next;
@@ -23,10 +24,10 @@ final class PositionHints {
     void add(long offset, long position) {
         long[] slots = pairs;
         if (slots == null) {
-            slots = new long[2 * FIRST];
+            slots = new long[2 * INITIAL_HINTS];
             pairs = slots;
-        } else if (next == 0 && slots.length < 2 * MOST) {
-            next = slots.length; // all were in use
+        } else if (next == 0 && slots.length < 2 * MAX_HINTS) {
+            next = slots.length; // grow when all slots are in use
             slots = Arrays.copyOf(slots, 2 * slots.length);
             pairs = slots;
         }
@@ -35,7 +36,7 @@ final class PositionHints {
         next = (next + 2) % slots.length;
     }
 
-    /** Where the batches from {@code offset} on begin; -1 if that is not known. */
+    /** Returns the position of the first batch at or after {@code offset}, or -1 if it is not cached. */
     long positionOf(long offset) {
         long[] slots = pairs;
         if (slots != null) {
@@ -48,7 +49,7 @@ final class PositionHints {
         return -1;
     }
 
-    /** The greatest known position that is at or below that of {@code offset}; 0 if none is known. */
+    /** Returns the greatest cached position at or before {@code offset}, or 0. */
     long floor(long offset) {
         long[] slots = pairs;
         long best = 0;

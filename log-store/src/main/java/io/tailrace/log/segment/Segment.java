@@ -14,16 +14,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of a log in one file, with the sparse indexes that lead into it.
+ * One file of a log, with its sparse indexes.
  *
- * <p>Invariants: every batch in {@code [0, sizeBytes)} is whole; their offsets rise, from {@code baseOffset} up to {@code
- * endOffset}; an index entry exists only for bytes that are in the file. A new segment has no file before its first append.
+ * <p>Invariants: {@code [0, sizeBytes)} holds only whole batches. Their offsets increase from {@code baseOffset} to
+ * {@code endOffset}. Index entries refer only to written bytes. A new segment has no file before its first append.
  *
- * <p>Positions are ints, as in the index and in Kafka: a segment rolls before it outgrows them.
+ * <p>Positions are ints, as in Kafka's index, so a segment rolls before they overflow.
  */
 public final class Segment {
 
-    /** Of an index that is rebuilt while its log is in use; Kafka's default. */
+    /** The interval of an index that is rebuilt during a read; Kafka's default. */
     private static final int REBUILD_INTERVAL_BYTES = 4096;
 
     private final Workbench bench;
@@ -37,7 +37,7 @@ public final class Segment {
     private boolean exists;
     private long sizeBytes;
 
-    /** How far the file goes with the room that was made in it; less than {@link #sizeBytes} if there is none. */
+    /** The end of the preallocated space. It is at most {@link #sizeBytes} if there is none. */
     private long roomEnd;
 
     private long endOffset;
@@ -46,12 +46,12 @@ public final class Segment {
     private long maxTimestampOffset = -1;
     private int bytesSinceIndexEntry;
 
-    /** A segment that is not on disk yet. */
+    /** Returns a new segment, which has no file yet. */
     public static Segment create(Workbench bench, Path directory, long baseOffset) {
         return new Segment(bench, directory, baseOffset, -1, -1, -1, false);
     }
 
-    /** A segment that is on disk. Its size counts as it is; its end is unknown until it is scanned or {@link #believe}d. */
+    /** Opens an existing segment. Its end offset is unknown until it is scanned or {@link #trust} is called. */
     public static Segment existing(Workbench bench, SegmentListing listing, long baseOffset) {
         return new Segment(
                 bench,
@@ -96,7 +96,7 @@ public final class Segment {
         return baseOffset;
     }
 
-    /** Exclusive. */
+    /** Returns the exclusive end offset. */
     public long endOffset() {
         return endOffset;
     }
@@ -105,12 +105,12 @@ public final class Segment {
         return sizeBytes;
     }
 
-    /** The greatest timestamp of its batches, or -1. */
+    /** Returns the greatest timestamp of its batches, or -1. */
     public long maxTimestampMs() {
         return maxTimestampMs;
     }
 
-    /** The last offset of the batch that has the greatest timestamp; -1 if there is none. */
+    /** Returns the last offset of the batch that has the greatest timestamp; -1 if there is none. */
     public long maxTimestampOffset() {
         return maxTimestampOffset;
     }
@@ -131,12 +131,12 @@ public final class Segment {
         return times;
     }
 
-    /** Whether the file is there: not so for a new segment nothing was appended to. */
+    /** Returns true if the file exists. A new segment has none until its first append. */
     public boolean exists() {
         return exists;
     }
 
-    /** The timestamp that time-based rolling counts from: that of the first batch; -1 if there is none. */
+    /** Returns the first batch's timestamp, from which time-based rolling counts, or -1. */
     public long firstTimestampMs() {
         if (firstTimestampMs < 0 && sizeBytes > 0) {
             BatchCursor cursor = bench.cursor();
@@ -147,10 +147,10 @@ public final class Segment {
     }
 
     /**
-     * Writes whole batches with one gathering write, then indexes them. If the write fails, the segment is as before but for
-     * undefined bytes behind its end.
+     * Writes whole batches with one gathering write, then indexes them. If the write fails, the segment is unchanged,
+     * except for undefined bytes after its end.
      *
-     * @param buffers each from position 0 to its limit; consumed. There is a place behind the last one
+     * @param buffers each from position 0 to its limit; consumed. The array has one spare slot
      * @param bytes the sum of their limits
      */
     void append(ByteBuffer[] buffers, int count, int bytes, int indexIntervalBytes) {
@@ -168,7 +168,7 @@ public final class Segment {
         view.clear();
     }
 
-    /** Has the write make room behind itself if it uses up what there is; returns the count of buffers. */
+    /** Adds a buffer of zeros if the write uses up the preallocated space. Returns the new number of buffers. */
     private int withRoom(ByteBuffer[] buffers, int count, long end) {
         if (end <= roomEnd) {
             return count;
@@ -181,9 +181,9 @@ public final class Segment {
         return count + 1;
     }
 
-    /** Takes in the batch that lies at the end of what is taken in so far. */
+    /** Indexes the next batch, and advances the segment's size and end offset. */
     void index(RecordBatchView batch, int indexIntervalBytes) {
-        if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) { // compaction leaves headers alone
+        if (batch.maxTimestamp() > maxTimestampMs && batch.recordCount() > 0) { // compaction leaves empty batches
             maxTimestampMs = batch.maxTimestamp();
             maxTimestampOffset = batch.lastOffset();
         }
@@ -202,28 +202,28 @@ public final class Segment {
     }
 
     /**
-     * Where the first batch starts that ends above {@code offset}: the one that contains it, if one does. {@code sizeBytes} if
-     * none does. The cursor is left on it.
+     * Returns the position of the first batch that ends above {@code offset}, or {@code sizeBytes} if there is none.
+     * The cursor stays on that batch.
      */
     long positionOf(long offset) {
-        return healing(() -> find(offset));
+        return withIndexRepair(() -> find(offset));
     }
 
-    /** Whether a batch ends above {@code offset}. */
+    /** Returns true if a batch ends above {@code offset}. */
     boolean hasBatchAbove(long offset) {
         long known = hints.positionOf(offset);
         return (known < 0 ? positionOf(offset) : known) < sizeBytes;
     }
 
     /** Runs a search. If the indexes turn out to be wrong, rebuilds them and searches again. */
-    private <T> T healing(Supplier<T> search) {
+    private <T> T withIndexRepair(Supplier<T> search) {
         try {
             return search.get();
         } catch (StorageException e) {
             if (e.kind() != Kind.CORRUPT) {
                 throw e;
             }
-            rebuildIndexes(REBUILD_INTERVAL_BYTES); // if the segment itself is damaged, this says so
+            rebuildIndexes(REBUILD_INTERVAL_BYTES); // throws if the segment itself is corrupt
             return search.get();
         }
     }
@@ -257,10 +257,10 @@ public final class Segment {
         return sizeBytes;
     }
 
-    /** See {@link Segments#range}; a batch that ends above {@code offset} is known to be here. */
+    /** See {@link Segments#range}. The segment must have a batch that ends above {@code offset}. */
     @Nullable
     SegmentRange range(long offset, int maxBytes, long toExclusive, boolean atLeastOneBatch) {
-        return healing(() -> findRange(offset, maxBytes, toExclusive, atLeastOneBatch));
+        return withIndexRepair(() -> findRange(offset, maxBytes, toExclusive, atLeastOneBatch));
     }
 
     private @Nullable SegmentRange findRange(long offset, int maxBytes, long toExclusive, boolean atLeastOneBatch) {
@@ -284,7 +284,7 @@ public final class Segment {
             }
         }
         if (end - start > maxBytes) {
-            // Whole batches only: from the last index entry below the limit, header by header.
+            // Find the last whole batch that fits, starting at the last index entry below the limit.
             long limit = Math.max(firstEnd, start + maxBytes);
             int entry = offsets.floorPosition(limit);
             long from = entry < 0 ? 0 : offsets.positionAt(entry);
@@ -307,14 +307,14 @@ public final class Segment {
         return new SegmentRange(log.share(), start, (int) (end - start), firstOffset, nextOffset);
     }
 
-    /** The first batch that ends above {@code fromOffset} and whose greatest timestamp is at least {@code timestampMs}. */
+    /** Returns the first batch that ends above {@code fromOffset} and reaches {@code timestampMs}. */
     public Optional<BatchHit> firstBatchAtOrAfter(long timestampMs, long fromOffset) {
-        return healing(() -> findByTime(timestampMs, fromOffset));
+        return withIndexRepair(() -> findByTime(timestampMs, fromOffset));
     }
 
     private Optional<BatchHit> findByTime(long timestampMs, long fromOffset) {
         int entry = times.below(timestampMs);
-        // Up to the entry's offset nothing is as late.
+        // All timestamps up to this entry are lower.
         long start = find(entry < 0 ? fromOffset : Math.max(fromOffset, times.offsetAt(entry)));
         BatchCursor cursor = bench.cursor();
         cursor.start(log, start, sizeBytes);
@@ -338,11 +338,11 @@ public final class Segment {
     }
 
     /**
-     * Takes a sealed segment as it is. Its indexes are used if they are plausible, and rebuilt otherwise.
+     * Opens a sealed segment without validating its batches. Implausible indexes are rebuilt.
      *
-     * @param endOffset where the next segment begins
+     * @param endOffset the next segment's base offset
      */
-    public void believe(long endOffset, int indexIntervalBytes) {
+    public void trust(long endOffset, int indexIntervalBytes) {
         if (!hasPlausibleIndexes() || (times.file().count() == 0 && sizeBytes > 0)) {
             rebuildIndexes(indexIntervalBytes);
             seal();
@@ -351,8 +351,8 @@ public final class Segment {
         this.endOffset = endOffset;
     }
 
-    /** The index entry from which on to check batches, at or before {@code recoveryPoint}; -1 for the segment's start. */
-    public int believableEntry(long recoveryPoint) {
+    /** Returns the last index entry before {@code recoveryPoint}, where validation starts, or -1. */
+    public int trustedEntry(long recoveryPoint) {
         return hasPlausibleIndexes() ? offsets.floorOffset(recoveryPoint - 1) : -1;
     }
 
@@ -367,10 +367,10 @@ public final class Segment {
     }
 
     /**
-     * Forgets what is known from an index entry's batch on, or all; bytes in the file stay. The entry itself stays: it is not
-     * made again when its batch is taken in.
+     * Resets the in-memory state to the batch of an index entry, without changing the file. The entry itself is kept,
+     * because indexing its batch again does not recreate it.
      *
-     * @param entry -1 for all
+     * @param entry -1 for the segment's start
      */
     void rewind(int entry) {
         hints.clear();
@@ -386,7 +386,7 @@ public final class Segment {
         }
     }
 
-    /** The offset that the batch at an index entry ends with. */
+    /** Returns the last offset of the batch at an index entry. */
     long lastOffsetAt(int entry) {
         return offsets.offsetAt(entry);
     }
@@ -396,12 +396,12 @@ public final class Segment {
         long size = sizeBytes;
         long end = endOffset;
         rewind(-1);
-        takeIn(size, indexIntervalBytes);
-        endOffset = end; // compaction may have taken the last batches
+        indexUpTo(size, indexIntervalBytes);
+        endOffset = end; // compaction may have removed the last batches
     }
 
-    /** Reads the headers of {@code [sizeBytes, toPosition)} and takes them in. */
-    private void takeIn(long toPosition, int indexIntervalBytes) {
+    /** Indexes the batches in {@code [sizeBytes, toPosition)}. */
+    private void indexUpTo(long toPosition, int indexIntervalBytes) {
         BatchCursor cursor = bench.cursor();
         cursor.start(log, sizeBytes, toPosition);
         while (cursor.next()) {
@@ -409,14 +409,14 @@ public final class Segment {
         }
     }
 
-    /** Where the segment would end if it were cut at {@code offset}: with the last batch that lies wholly below. */
+    /** Returns the end offset that a truncation to {@code offset} would leave. */
     long endIfTruncatedTo(long offset) {
         return endBefore(positionOf(offset));
     }
 
-    /** Where the last batch before a position ends; the base offset if there is none. Less than the next one's offset in a compacted log. */
+    /** Returns the end offset of the last batch before a position, or the base offset. A gap may follow it. */
     private long endBefore(long position) {
-        return healing(() -> findEndBefore(position));
+        return withIndexRepair(() -> findEndBefore(position));
     }
 
     private long findEndBefore(long position) {
@@ -433,15 +433,15 @@ public final class Segment {
     /**
      * Drops the batch that contains {@code offset} and all after it.
      *
-     * @return the new end offset, which is what a start would find
+     * @return the new end offset, as recovery would find it
      */
     long truncateTo(long offset, int indexIntervalBytes) {
         long position = positionOf(offset);
         long end = endBefore(position);
         if (position < sizeBytes) {
-            // From the last index entry on, so that the greatest timestamp is that of what is left.
+            // Reindex from the last entry, to recompute the maximum timestamp.
             rewind(position == 0 ? -1 : offsets.floorPosition(position - 1));
-            takeIn(position, indexIntervalBytes);
+            indexUpTo(position, indexIntervalBytes);
             log.use().truncate(position);
             log.use().sync(); // a power cut could otherwise leave old batches in front of those that are written next
             roomEnd = 0;
@@ -451,7 +451,7 @@ public final class Segment {
         return end;
     }
 
-    /** Makes the file, empty, if there is none yet. */
+    /** Creates the empty file if it does not exist. */
     void createFile() {
         if (!exists) {
             log.create();
@@ -459,7 +459,7 @@ public final class Segment {
         }
     }
 
-    /** Cuts undefined bytes off behind the end; whether there were any. */
+    /** Truncates the file to the segment's size. Returns true if the file was longer. */
     boolean trimFile() {
         if (!exists || log.use().size() <= sizeBytes) {
             return false;
@@ -468,20 +468,20 @@ public final class Segment {
         return true;
     }
 
-    /** Has the file end with its batches, if room was made behind them. */
-    void giveRoomBack() {
+    /** Releases the preallocated space. */
+    void releasePreallocation() {
         if (hasRoom()) {
             log.use().truncate(sizeBytes);
         }
         roomEnd = 0;
     }
 
-    /** Whether the file goes on behind the batches. */
+    /** Returns true if the file has preallocated space. */
     public boolean hasRoom() {
         return roomEnd > sizeBytes;
     }
 
-    /** Writes what the indexes still hold in memory. */
+    /** Writes the pending index entries. */
     void flushIndexes() {
         if (exists) {
             offsets.file().flush();
@@ -489,7 +489,7 @@ public final class Segment {
         }
     }
 
-    /** As {@link #flushIndexes}, but an index without entries gets no file. */
+    /** Like {@link #flushIndexes}, but creates no file for an empty index. */
     void flushEntries() {
         if (offsets.file().isWaiting()) {
             offsets.file().flush();
@@ -499,14 +499,14 @@ public final class Segment {
         }
     }
 
-    /** No more appends: completes the indexes. */
+    /** Completes the indexes after the last append. */
     void seal() {
         times.maybeAppend(maxTimestampMs, maxTimestampOffset);
         flushIndexes();
         aborted.flush();
     }
 
-    /** Closes files; what the indexes hold in memory is lost unless flushed. */
+    /** Closes the files. Unflushed index entries are lost. */
     void close() {
         log.close();
         offsets.file().close();

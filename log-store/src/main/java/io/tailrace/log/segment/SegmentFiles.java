@@ -4,7 +4,7 @@ package io.tailrace.log.segment;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** The names of a segment's files: the base offset in twenty digits, and what the file is for. Kafka's. */
+/** Builds and parses segment file names. As in Kafka, a name is the base offset in twenty digits and a suffix. */
 public final class SegmentFiles {
 
     public static final String LOG = ".log";
@@ -13,14 +13,14 @@ public final class SegmentFiles {
     public static final String TRANSACTION_INDEX = ".txnindex";
     public static final String PRODUCER_SNAPSHOT = ".snapshot";
 
-    /** Of all files of a segment. The log last: it is the one that counts. */
+    /** The suffixes of a segment's files. The log comes last, because renaming it commits a swap. */
     public static final List<String> SUFFIXES = List.of(OFFSET_INDEX, TIME_INDEX, TRANSACTION_INDEX, LOG);
 
-    /** What a file is renamed to when it only waits for its removal. */
+    /** The suffix of a file that is scheduled for deletion. */
     public static final String DELETED = ".deleted";
-    /** A segment the cleaner is still writing; worthless after a crash. */
+    /** The suffix of a segment that the cleaner is writing. Recovery deletes it. */
     public static final String CLEANED = ".cleaned";
-    /** A cleaned segment that is complete and takes the place of those it covers, even after a crash. */
+    /** The suffix of a complete cleaned segment. It replaces the segments that it covers, even after a crash. */
     public static final String SWAP = ".swap";
 
     private static final int DIGITS = 20;
@@ -32,7 +32,7 @@ public final class SegmentFiles {
         return "0".repeat(DIGITS - digits.length()) + digits + suffix;
     }
 
-    /** The offset in the name of a file with that suffix; empty if it is not such a file. */
+    /** Returns the offset in a file name with this suffix, or empty for any other name. */
     public static OptionalLong offset(String name, String suffix) {
         if (name.length() != DIGITS + suffix.length() || !name.endsWith(suffix)) {
             return OptionalLong.empty();

@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** What a partition's directory holds, listed once. */
+/** A snapshot of the file names in a partition's directory. */
 public final class SegmentListing {
 
     private final Disk disk;
@@ -26,7 +26,7 @@ public final class SegmentListing {
         this.known = new HashSet<>(names);
     }
 
-    /** Of the files of one segment, however many others there are. */
+    /** Lists only the files of one segment, without reading the whole directory. */
     static SegmentListing ofOne(Disk disk, Path directory, long baseOffset) {
         return new SegmentListing(
                 disk,
@@ -41,7 +41,7 @@ public final class SegmentListing {
         return directory;
     }
 
-    /** All names, sorted: so files of one kind come in the order of their offsets. */
+    /** Returns all names, sorted. Files of one kind are therefore in offset order. */
     public List<String> names() {
         return names;
     }
@@ -50,14 +50,14 @@ public final class SegmentListing {
         return known.contains(name);
     }
 
-    /** The offsets of the files with that suffix, rising. */
+    /** Returns the offsets of the files with this suffix, ascending. */
     public long[] offsets(String suffix) {
         return names.stream()
                 .flatMapToLong(name -> SegmentFiles.offset(name, suffix).stream())
                 .toArray();
     }
 
-    /** The length of that file, or -1 if it is not there. */
+    /** Returns the length of the file, or -1 if it does not exist. */
     public long sizeBytes(long baseOffset, String suffix) {
         String name = SegmentFiles.name(baseOffset, suffix);
         return known.contains(name) ? disk.size(directory.resolve(name)) : -1;

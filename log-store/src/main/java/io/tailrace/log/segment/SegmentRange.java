@@ -6,9 +6,9 @@ import io.tailrace.log.disk.SharedFile;
 /**
  * Consecutive whole batches in one segment file.
  *
- * @param file with a reference for the taker
- * @param position of the first batch, bytes
- * @param baseOffset of the first batch
- * @param endOffset exclusive; where to read on
+ * @param file holds a reference that the caller must release
+ * @param position the byte position of the first batch
+ * @param baseOffset the base offset of the first batch
+ * @param endOffset the offset for the next read
  */
 public record SegmentRange(SharedFile file, long position, int sizeBytes, long baseOffset, long endOffset) {}

@@ -9,16 +9,19 @@ import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a segment's batches in full and believes nothing: framing, CRC-32C, rising offsets, leader epochs that do not fall.
- * What a crash may have torn goes through here; all else is trusted to have gone through it before.
+ * Validates the batches that a crash may have torn: framing, CRC-32C, increasing offsets, and leader epochs that do not
+ * decrease.
  *
- * <p>A crash can bring back valid batches that were truncated. The epochs distinguish them from the batches that replaced them.
+ * <p>A crash can bring back valid batches that were truncated. The epochs distinguish them from the batches that
+ * replaced them.
  */
 public final class SegmentScan {
 
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /** Longer is no batch: Kafka's clients could not send it, and no one should have to hold it. */
+    /**
+     * A larger size counts as corruption. Kafka's clients cannot send such a batch, and it would need too much memory.
+     */
     private static final int MAX_BATCH_BYTES = 256 << 20;
 
     private final Segment segment;
@@ -28,8 +31,8 @@ public final class SegmentScan {
     private int leaderEpoch;
 
     /**
-     * @param fileBytes how far the file goes
-     * @param leaderEpoch that of the last batch before the segment, or -1
+     * @param fileBytes the length of the file
+     * @param leaderEpoch the epoch of the last batch before the segment, or -1
      */
     public SegmentScan(Segment segment, long fileBytes, int leaderEpoch) {
         this.segment = segment;
@@ -37,16 +40,16 @@ public final class SegmentScan {
         this.leaderEpoch = leaderEpoch;
     }
 
-    /** That of the last batch that was sound. */
+    /** Returns the leader epoch of the last valid batch. */
     public int leaderEpoch() {
         return leaderEpoch;
     }
 
     /**
-     * Forgets what the segment knows from an index entry on and takes in the sound batches from there.
+     * Rewinds the segment to an index entry, then validates and indexes its batches from there.
      *
      * @param entry -1 for the segment's start
-     * @return whether all of the file is sound; if not, the segment ends before the first byte that is not
+     * @return true if the whole file is valid; otherwise the segment ends before the first invalid batch
      */
     public boolean run(int entry, int indexIntervalBytes) {
         segment.rewind(entry);
@@ -87,7 +90,7 @@ public final class SegmentScan {
         return read;
     }
 
-    /** Makes room for a batch larger than the chunk; false if what is there cannot be a batch. */
+    /** Grows the buffer for a batch that is larger than it. Returns false if the bytes cannot be a batch. */
     private boolean grow(long at, int read) {
         BatchVerdict framing = BatchChecks.framing(chunk, 0, read);
         if (framing != BatchVerdict.TRUNCATED || read < BatchLayout.HEADER_BYTES || at + read >= fileBytes) {

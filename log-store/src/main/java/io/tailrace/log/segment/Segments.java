@@ -17,14 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of one log, by base offset, never none: the last one is active and takes the appends, the others are sealed.
+ * The segments of one log, ordered by base offset. The last one is active and always exists; the others are sealed.
  *
- * <p>A segment is retired by renaming its files to {@code .deleted}; the owner of the log removes them later. A reader that holds
- * a slice keeps its file open meanwhile.
+ * <p>A segment is retired by renaming its files to {@code .deleted}; the owner of the log removes them later. A reader
+ * that holds a slice keeps its file open meanwhile.
  */
 public final class Segments {
 
-    /** The batches of one appended buffer span at most so many offsets; a single batch may span more. */
+    /** The batches of one appended buffer span at most this many offsets; a single batch may span more. */
     public static final long BUFFER_OFFSETS = 1 << 29;
 
     private static final long UNKNOWN = -1;
@@ -37,12 +37,12 @@ public final class Segments {
     private final List<Segment> lateAborted = new ArrayList<>(0);
     private long activeSinceMs;
 
-    /** Of all segments but the active one; {@link #UNKNOWN} until it is asked for. */
+    /** The cached size of the sealed segments, or {@link #UNKNOWN}. */
     private long sealedBytes = UNKNOWN;
 
     /**
-     * @param segments by rising base offset, at least one
-     * @param retired receives the files that only wait for their removal
+     * @param segments in offset order; at least one
+     * @param retired receives the files to delete later
      */
     public Segments(
             Workbench bench,
@@ -67,7 +67,7 @@ public final class Segments {
         return segments.getFirst();
     }
 
-    /** From the oldest to the active one; a read-only view. */
+    /** Returns a read-only view, from the oldest to the active segment. */
     public List<Segment> all() {
         return Collections.unmodifiableList(segments);
     }
@@ -76,7 +76,7 @@ public final class Segments {
         return active().endOffset();
     }
 
-    /** Asked after each write: so it must not take longer for a long log. */
+    /** Returns the total size. It is cached, because it is called after each write. */
     public long sizeBytes() {
         if (sealedBytes == UNKNOWN) {
             sealedBytes = 0;
@@ -92,8 +92,8 @@ public final class Segments {
     }
 
     /**
-     * Marks the segments that reach up to {@code offset} as unsynced: a start found them so, and they count once they are. Of one that
-     * ends there the batches are synced, and perhaps not that it was sealed.
+     * Marks the segments from {@code offset} on as unsynced, because recovery cannot assume that they are durable. This
+     * includes a segment that ends at {@code offset}: its batches are synced, but its sealing may not be.
      */
     public void addUnsyncedFrom(long offset) {
         for (Segment segment : segments) {
@@ -108,7 +108,7 @@ public final class Segments {
         }
     }
 
-    /** Blocks until all that was written is on disk. */
+    /** Syncs all unsynced files and the directory, blocking the caller. */
     public void syncNow() {
         List<SharedFile> files = new ArrayList<>();
         unsynced.drainTo(files, true);
@@ -120,14 +120,14 @@ public final class Segments {
         }
     }
 
-    /** Index of the last segment whose base offset is at most {@code offset}; -1 if none is. */
+    /** Returns the index of the last segment whose base offset is at most {@code offset}; -1 if none is. */
     public int floor(long offset) {
         return Bisection.first(segments.size(), index -> segments.get(index).baseOffset() > offset) - 1;
     }
 
     /**
-     * Writes what was staged, rolling where a buffer would overfill the active segment: one gathering write, or one for each
-     * segment it touches. If a write fails, the buffers before it are in the log and the rest is not.
+     * Writes the staged batches, rolling where a buffer would overfill the active segment: one gathering write, or one
+     * for each segment it touches. If a write fails, the buffers before it are in the log and the rest is not.
      *
      * @param buffers each whole batches from position 0 to its limit, in offset order
      * @param pinned see {@link Unsynced#file}
@@ -153,7 +153,7 @@ public final class Segments {
             return;
         }
         Segment segment = active();
-        ByteBuffer[] gather = bench.gather(to - from + 1); // and the room behind them
+        ByteBuffer[] gather = bench.gather(to - from + 1); // one more for the preallocated zeros
         for (int i = from; i < to; i++) {
             gather[i - from] = buffers.get(i);
         }
@@ -164,7 +164,10 @@ public final class Segments {
         segment.append(gather, to - from, bytes, config.indexIntervalBytes());
     }
 
-    /** Full by size, by age, by index, or because the offset would not fit the index's four bytes. */
+    /**
+     * Returns true if the active segment is too large or too old, an index is full, or the relative offset would
+     * overflow an int.
+     */
     private boolean mustRoll(ByteBuffer buffer, int stagedBytes, SegmentConfig config, long nowMs) {
         Segment segment = active();
         long size = segment.sizeBytes() + stagedBytes;
@@ -180,8 +183,9 @@ public final class Segments {
     }
 
     /**
-     * A new segment begins where the last one ends, even if the next batch lies higher, as in a copy of a compacted log. So
-     * recovery can distinguish a lost tail from a gap. A gap too wide for an index entry gets a {@link GapMarker} instead.
+     * Returns the next base offset. A new segment begins where the last one ends, even if the next batch lies higher,
+     * as in a copy of a compacted log. So recovery can distinguish a lost tail from a gap. A gap too wide for an index
+     * entry gets a {@link GapMarker} instead.
      */
     private long nextBase(RecordBatchView batch) {
         long end = endOffset();
@@ -189,8 +193,8 @@ public final class Segments {
     }
 
     /**
-     * The topic's time less a part of the jitter, which differs between logs and segments, but not between starts: or thousands of logs
-     * that were created together would roll together.
+     * Returns {@code segment.ms} minus a jitter, so that logs created together do not roll together. The jitter differs
+     * between logs and segments, but is stable across restarts.
      */
     private long segmentMs(SegmentConfig config) {
         long seed = (directory.toString().hashCode() + active().baseOffset()) * 0x9E3779B97F4A7C15L;
@@ -212,9 +216,9 @@ public final class Segments {
             GapMarker.create(bench.disk(), directory, sealed.endOffset(), baseOffset);
         }
         sealed.seal();
-        sealed.giveRoomBack();
+        sealed.releasePreallocation();
         if (sealed.exists()) {
-            unsynced.file(sealed.log(), true); // where the next segment counts, this one's length is believed
+            unsynced.file(sealed.log(), true); // recovery trusts the length of a sealed segment
             addUnsyncedIndexes(sealed);
             unsynced.directory();
         }
@@ -223,7 +227,7 @@ public final class Segments {
         activeSinceMs = nowMs;
     }
 
-    /** An index is believed once the recovery point has passed its segment: so it is synced with it. */
+    /** Marks a sealed segment's indexes for the next sync, because recovery trusts them below the recovery point. */
     private void addUnsyncedIndexes(Segment sealed) {
         unsynced.file(sealed.offsets().file().handle(), true);
         unsynced.file(sealed.times().file().handle(), true);
@@ -242,8 +246,8 @@ public final class Segments {
     }
 
     /**
-     * Has the next sync cover the transaction indexes of sealed segments that were written to after their end. Before a snapshot of the producers is: a start
-     * that has one reads no marker below it.
+     * Writes the transaction indexes that changed after their segment was sealed, for the next sync. Call it before
+     * writing a producer snapshot, because recovery replays no marker below a snapshot.
      */
     public void flushLateAborted() {
         lateAborted.forEach(this::flushAborted);
@@ -257,7 +261,7 @@ public final class Segments {
         }
     }
 
-    /** The aborted transactions that touch {@code [from, to)}, by first offset. */
+    /** Returns the aborted transactions that overlap {@code [from, to)}, by first offset. */
     public List<AbortedTransaction> aborted(long fromInclusive, long toExclusive) {
         List<AbortedTransaction> found = new ArrayList<>();
         for (int i = Math.max(0, floor(fromInclusive)); i < segments.size(); i++) {
@@ -270,7 +274,7 @@ public final class Segments {
         return AbortedTransactions.byFirstOffset(found);
     }
 
-    /** Where the log would end if it were cut at {@code offset}: with the last batch that lies wholly below. */
+    /** Returns the end offset that a truncation to {@code offset} would leave. */
     public long endIfTruncatedTo(long offset) {
         int at = floor(offset - 1);
         if (at < 0 || offset >= endOffset()) {
@@ -297,7 +301,7 @@ public final class Segments {
         return last.truncateTo(offset, config.indexIntervalBytes());
     }
 
-    /** Drops everything; the log goes on, empty, at {@code offset}. */
+    /** Removes all segments and starts an empty one at {@code offset}. */
     public void restartAt(long offset) {
         sealedBytes = UNKNOWN;
         segments.forEach(this::retire);
@@ -311,25 +315,25 @@ public final class Segments {
             throw new IllegalArgumentException("the active segment cannot be dropped");
         }
         sealedBytes = UNKNOWN;
-        segments.get(count).createFile(); // its name says where the log begins, should the others be gone after a crash
+        segments.get(count).createFile(); // after a crash, its name may be the only record of the log's start
         segments.subList(0, count).forEach(this::retire);
         segments.subList(0, count).clear();
     }
 
     /**
-     * Takes some sealed neighbours out and one in that has the same base offset and end.
+     * Replaces adjacent sealed segments with one that covers the same offsets.
      *
-     * @param bases of those that go, rising, all of them here
-     * @param exchange moves the files
+     * @param bases the base offsets of the segments to replace, ascending
+     * @param exchange renames the files
      */
     public void replace(List<Long> bases, long endOffset, int indexIntervalBytes, Runnable exchange) {
         int at = floor(bases.getFirst());
         List<Segment> old = segments.subList(at, at + bases.size());
-        old.forEach(this::letGo);
+        old.forEach(this::detach);
         exchange.run();
         long first = bases.getFirst();
         Segment cleaned = Segment.existing(bench, SegmentListing.ofOne(bench.disk(), directory, first), first);
-        cleaned.believe(endOffset, indexIntervalBytes);
+        cleaned.trust(endOffset, indexIntervalBytes);
         if (sealedBytes != UNKNOWN) {
             sealedBytes += cleaned.sizeBytes()
                     - old.stream().mapToLong(Segment::sizeBytes).sum();
@@ -340,7 +344,7 @@ public final class Segments {
     }
 
     /**
-     * The batches from the one that contains {@code offset} on, within one segment.
+     * Returns batches of one segment, starting with the one that contains {@code offset}.
      *
      * @param toExclusive batches that end above it are left out
      * @return null if there are none, or not even the first one fits
@@ -358,7 +362,7 @@ public final class Segments {
         return null;
     }
 
-    /** Forgets the aborted transactions with markers at or above {@code offset}, before they are added again. */
+    /** Removes the aborted transactions with markers at or above {@code offset}, before they are added again. */
     public void forgetAbortedFrom(long offset) {
         for (int i = Math.max(0, floor(offset)); i < segments.size(); i++) {
             AbortedIndex index = segments.get(i).aborted();
@@ -370,21 +374,24 @@ public final class Segments {
         }
     }
 
-    /** Shows the batches from the one that ends above {@code fromOffset} on; of records, only those of control batches are there. */
+    /**
+     * Visits the batches from the first one that ends above {@code fromOffset}. Only control batches include their
+     * records.
+     */
     public void walk(long fromOffset, Consumer<RecordBatchView> visitor) {
         for (int i = Math.max(0, floor(fromOffset)); i < segments.size(); i++) {
             segments.get(i).walk(fromOffset, visitor);
         }
     }
 
-    /** The base offset of the segment after {@code index}, or the end of the log: where its offsets end, gaps included. */
+    /** Returns the next segment's base offset, or the log end offset for the active segment. */
     public long upperBound(int index) {
         return index + 1 < segments.size() ? segments.get(index + 1).baseOffset() : endOffset();
     }
 
     /**
-     * Cuts off what lies in the files behind the end of their segments. That has to be synced like a write: else a crash brings
-     * it back into the middle of the log.
+     * Truncates each file to its segment's size. That must be synced like a write, or a crash could restore the stale
+     * bytes in the middle of the log.
      */
     public void trimFiles() {
         for (Segment segment : segments) {
@@ -395,14 +402,14 @@ public final class Segments {
         unsynced.directory();
     }
 
-    /** Where the files end now, to come back to if the next write fails. */
+    /** Returns the current end of the files, for a rollback with {@link #backTo}. */
     public Mark mark() {
         return new Mark(active(), active().sizeBytes());
     }
 
     /**
-     * Takes back what was written since the mark, in the files only: what is in memory may no longer be believed, so these
-     * segments are to be closed and loaded again.
+     * Rolls the files back to the mark. The in-memory state is invalid afterwards, so the caller must close and reload
+     * the segments.
      */
     public void backTo(Mark mark) {
         sealedBytes = UNKNOWN;
@@ -419,14 +426,14 @@ public final class Segments {
     public record Mark(Segment active, long sizeBytes) {}
 
     /**
-     * Has the active segment's file end with its batches. That need not be synced before the segment is sealed: a start cuts what
-     * it finds behind the last batch.
+     * Releases the active segment's preallocated space. That needs no sync until the segment is sealed, because
+     * recovery truncates trailing zeros.
      */
-    public void giveRoomBack() {
-        active().giveRoomBack();
+    public void releasePreallocation() {
+        active().releasePreallocation();
     }
 
-    /** Writes what is in memory only, and makes no file that would be empty. */
+    /** Writes the pending index entries, without creating empty files. */
     public void flushEntries() {
         segments.forEach(Segment::flushEntries);
         segments.forEach(this::flushAborted);
@@ -441,8 +448,8 @@ public final class Segments {
         segments.forEach(Segment::close);
     }
 
-    /** The files of the segment are about to go. */
-    private void letGo(Segment segment) {
+    /** Closes a segment whose files are about to be removed, and stops tracking them. */
+    private void detach(Segment segment) {
         lateAborted.remove(segment);
         unsynced.forget(segment.log());
         unsynced.forget(segment.offsets().file().handle());
@@ -452,7 +459,7 @@ public final class Segments {
     }
 
     private void retire(Segment segment) {
-        letGo(segment);
+        detach(segment);
         boolean any = retire(segment.log().path());
         any |= retire(segment.offsets().file().handle().path());
         any |= retire(segment.times().file().handle().path());

@@ -4,7 +4,7 @@ package io.tailrace.log.segment;
 import io.tailrace.log.segment.OpenFiles.Handle;
 
 /**
- * From which offset on a segment holds records of a time or later, roughly. Kafka's {@code .timeindex}.
+ * A sparse index from timestamps to offsets (Kafka's {@code .timeindex}).
  *
  * <pre>
  *  at  size  field
@@ -47,12 +47,14 @@ final class TimeIndex {
         return baseOffset + file.intAt(entry, 8);
     }
 
-    /** The greatest entry whose timestamp is below {@code timestampMs}, or -1: nothing up to its offset is as late. */
+    /**
+     * Returns the last entry with a timestamp below {@code timestampMs}, or -1. All records up to its offset are older.
+     */
     int below(long timestampMs) {
         return Bisection.first(file.count(), entry -> timestampAt(entry) >= timestampMs) - 1;
     }
 
-    /** How many entries lie below {@code offset}. */
+    /** Returns the number of entries below {@code offset}. */
     int countBelow(long offset) {
         return Bisection.first(file.count(), entry -> offsetAt(entry) >= offset);
     }

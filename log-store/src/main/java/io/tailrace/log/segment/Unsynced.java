@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** The files of one log that were written since the last ticket, and whether its directory was. */
+/** Tracks the files of one log that changed since the last ticket, and whether its directory changed. */
 public final class Unsynced {
 
     private final List<Handle> files = new ArrayList<>(1);
     private boolean directory;
 
-    /** @param pinned whether the file stays open until it is handed out: so where a sync is certain to come soon */
+    /** @param pinned true to keep the file open until it is drained; use it when a sync follows soon */
     void file(Handle handle, boolean pinned) {
         if (!files.contains(handle)) {
             forget(handle); // a reloaded log has other handles for the same files
@@ -25,11 +25,11 @@ public final class Unsynced {
     }
 
     void forget(Handle handle) {
-        files.removeIf(known -> known.isTwinOf(handle));
+        files.removeIf(known -> known.isSameFile(handle));
         handle.unpin();
     }
 
-    /** A name in the directory has come, gone or changed. */
+    /** Marks the directory as unsynced, after a file was created, renamed or deleted. */
     public void directory() {
         directory = true;
     }
@@ -43,9 +43,9 @@ public final class Unsynced {
     }
 
     /**
-     * Hands out the files, each with a reference, and forgets them.
+     * Moves the files to {@code target}, each with a reference that the caller must release.
      *
-     * @param isInUse whether the log is in memory, and has use for open files
+     * @param isInUse false to close the handles too, because the log is unloaded
      */
     public void drainTo(Collection<SharedFile> target, boolean isInUse) {
         for (Handle handle : files) {
@@ -58,7 +58,7 @@ public final class Unsynced {
         clear();
     }
 
-    /** Hands out the files, each with a reference. They still count as unsynced. */
+    /** Adds the files to {@code target}, each with a reference. They still count as unsynced. */
     public void shareWith(Collection<SharedFile> target) {
         files.forEach(handle -> target.add(handle.share()));
     }

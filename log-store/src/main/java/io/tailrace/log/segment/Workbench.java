@@ -5,7 +5,7 @@ import io.tailrace.log.disk.Disk;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 
-/** What the logs of a shard share because only one of them works at a time: the open files and the scratch memory. */
+/** The open files and scratch buffers of a shard. Its logs can share them because they run on one thread. */
 public final class Workbench {
 
     private static final int INITIAL_GATHER = 64;
@@ -39,7 +39,7 @@ public final class Workbench {
         return cursor;
     }
 
-    /** A view for a walk that calls nothing which walks too. */
+    /** Returns the shared view. Do not call code that also uses it while iterating. */
     public RecordBatchView view() {
         return view;
     }
@@ -48,7 +48,7 @@ public final class Workbench {
         return room;
     }
 
-    /** So many zeros, to be read once; at most {@link FileRoom#largestBytes}. */
+    /** Returns a shared buffer of {@code count} zeros, for one write. The maximum is {@link FileRoom#largestBytes}. */
     ByteBuffer zeros(int count) {
         if (zeros.capacity() < count) {
             zeros = ByteBuffer.allocateDirect(room.largestBytes());
@@ -56,7 +56,7 @@ public final class Workbench {
         return zeros.clear().limit(count);
     }
 
-    /** An array for a gathering write of that many buffers; its content is the caller's to set and to clear. */
+    /** Returns a shared array for at least {@code count} buffers. The caller fills and clears it. */
     public ByteBuffer[] gather(int count) {
         if (gather.length < count) {
             gather = new ByteBuffer[Math.max(count, gather.length * 2)];

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A log cut into segments: the files of one, its two sparse indexes, and the ordered row of them. Start reading at {@code
- * Segments}; {@code docs/storage-format.md} has the byte tables.
+ * The segments of a log, with their files and sparse indexes. Start reading at {@code Segments};
+ * {@code docs/storage-format.md} describes the formats.
  *
- * <p>Thread contract: all of it belongs to the shard's thread. Only a {@link io.tailrace.log.disk.SharedFile} that was shared
- * from here may travel.
+ * <p>Only the shard thread may use these classes. A {@link io.tailrace.log.disk.SharedFile} from here may be passed to
+ * other threads.
  */
 @NullMarked
 package io.tailrace.log.segment;

@@ -23,7 +23,7 @@ import java.nio.ByteBuffer;
  */
 public record AbortedTransaction(long producerId, long firstOffset, long lastOffset, long lastStableOffset) {
 
-    /** Bytes of an entry. */
+    /** The size of an entry. */
     public static final int BYTES = 34;
 
     private static final short VERSION = 0;
@@ -40,7 +40,7 @@ public record AbortedTransaction(long producerId, long firstOffset, long lastOff
     /**
      * Reads the entry at the buffer's position, which moves on by {@link #BYTES}.
      *
-     * @throws CorruptIndexException if the version is unknown or the offsets cannot be
+     * @throws CorruptIndexException if the version is unknown or the offsets are invalid
      */
     static AbortedTransaction readFrom(ByteBuffer source) throws CorruptIndexException {
         short version = source.getShort();

@@ -12,19 +12,20 @@ import java.util.List;
  * The aborted transactions with an abort marker in one segment, in the order of the markers. This is the content of its
  * {@code .txnindex} file ({@link AbortedTransaction} has the bytes).
  *
- * <p>A transaction may begin in an earlier segment than it ends, never the other way round. A fetch of {@code [from, to)}
- * therefore asks the segment it starts in and then later ones, until a lookup says it is {@link Lookup#complete}: an entry
- * whose last stable offset is at or beyond {@code to} proves that no later marker concerns the range.
+ * <p>A transaction may begin in an earlier segment than it ends, never the other way round. A fetch of {@code [from,
+ * to)} therefore searches the segment it starts in and then later ones, until a lookup says it is
+ * {@link Lookup#complete}: an entry whose last stable offset is at or beyond {@code to} proves that no later marker
+ * concerns the range.
  *
  * <p>Entries are few (one per abort), so they stay in memory while the segment is open and lookups scan them.
  */
 public final class AbortedTransactions {
 
     /**
-     * What one segment knows.
+     * The result of a lookup in one segment.
      *
-     * @param transactions that touch the range, by first offset
-     * @param complete whether later segments need not be asked
+     * @param transactions the transactions that overlap the range, by first offset
+     * @param complete whether later segments can be skipped
      */
     public record Lookup(List<AbortedTransaction> transactions, boolean complete) {
 
@@ -39,7 +40,7 @@ public final class AbortedTransactions {
     /**
      * Adds the entry of a marker just appended.
      *
-     * @throws IllegalArgumentException if an entry with the same or a later marker is there already: the caller is wrong
+     * @throws IllegalArgumentException if an entry with the same or a later marker already exists
      */
     public void append(AbortedTransaction entry) {
         if (!entries.isEmpty() && entries.getLast().lastOffset() >= entry.lastOffset()) {
@@ -48,7 +49,7 @@ public final class AbortedTransactions {
         entries.add(entry);
     }
 
-    /** The entries that touch {@code [fromInclusive, toExclusive)}. */
+    /** Returns the entries that overlap {@code [fromInclusive, toExclusive)}. */
     public Lookup lookup(long fromInclusive, long toExclusive) {
         if (entries.isEmpty()) {
             return Lookup.NOTHING_YET;
@@ -79,7 +80,7 @@ public final class AbortedTransactions {
     }
 
     /**
-     * Forgets markers at or beyond {@code endOffset}, the log's new end.
+     * Removes markers at or beyond {@code endOffset}, the log's new end.
      *
      * @return how many bytes of the file remain
      */
@@ -98,12 +99,12 @@ public final class AbortedTransactions {
         return entries.isEmpty();
     }
 
-    /** All entries in the order of their markers; a read-only view. */
+    /** Returns a read-only view of all entries, in marker order. */
     public List<AbortedTransaction> entries() {
         return Collections.unmodifiableList(entries);
     }
 
-    /** The content of the file. */
+    /** Returns the content of the file. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(sizeInBytes());
         entries.forEach(entry -> entry.writeTo(bytes));
@@ -113,8 +114,8 @@ public final class AbortedTransactions {
     /**
      * Reads a file's content from position to limit.
      *
-     * @param baseOffset of the segment: no marker in it lies below
-     * @throws CorruptIndexException if it is torn or cannot be
+     * @param baseOffset the segment's base offset, a lower bound for its markers
+     * @throws CorruptIndexException if it is torn or inconsistent
      */
     public static AbortedTransactions decode(ByteBuffer bytes, long baseOffset) throws CorruptIndexException {
         if (bytes.remaining() % AbortedTransaction.BYTES != 0) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log.txn;
 
-/** A transaction index that cannot be believed; it is rebuilt from the log. */
+/** Thrown when a transaction index is invalid. Recovery rebuilds it from the log. */
 public final class CorruptIndexException extends Exception {
 
     public CorruptIndexException(String message) {
