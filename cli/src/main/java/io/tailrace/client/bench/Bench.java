@@ -11,13 +11,13 @@ public final class Bench {
     private Bench() {}
 
     /**
-     * What to run.
+     * The parameters of a run.
      *
-     * @param workloads names of {@link Suite#names}
-     * @param rounds runs of each workload on each target
-     * @param warmUps rounds at most that only warm the brokers
-     * @param othersShare of the machine's CPU that may go to others while a round runs, 0 to 1; with more it does not count
-     * @param scale multiplies record counts and seconds
+     * @param workloads names from {@link Suite#names}
+     * @param rounds the number of runs of each workload on each target
+     * @param warmUps the maximum number of warm-up rounds
+     * @param othersShare a round is discarded if other processes use more than this fraction of the machine's CPU
+     * @param scale multiplies record counts and durations
      */
     public record Plan(List<String> workloads, int rounds, int warmUps, double othersShare, double scale) {
 
@@ -25,33 +25,38 @@ public final class Bench {
         public Plan {
             workloads = List.copyOf(workloads);
             if (rounds < 1 || !(scale > 0)) {
-                throw new IllegalArgumentException("rounds and scale are above 0");
+                throw new IllegalArgumentException("rounds and scale must be above 0");
             }
             Suite.of(workloads, scale);
         }
     }
 
-    /** Brokers that are started when the first workload wants them to run. */
+    /** Starts the brokers when the first workload needs them. */
     public interface Running {
 
-        /** The same targets in the same order, with their processes. Blocks until all answer. */
+        /** Returns the same targets in the same order, with their process ids. Blocks until all respond. */
         List<Target> targets() throws Exception;
     }
 
     /**
-     * What was found, and how.
+     * The results of a run.
      *
-     * @param rounds a sentence about them
+     * @param rounds a summary of the rounds, for the report
      */
     public record Result(Comparison comparison, String rounds) {}
 
-    /** Receives the results after each workload, as a run may take long and be cut short. */
+    /** Receives the results after each workload, because a long run may be interrupted. */
     public interface Follower {
 
         void found(Result soFar) throws Exception;
     }
 
-    /** @param targets what is compared; those that only workloads need which start a broker themselves have a start command */
+    /**
+     * Runs the plan.
+     *
+     * @param targets the brokers to compare. Workloads that start a broker are skipped unless all targets have a start
+     *     command
+     */
     public static Result run(
             List<Target> targets, Running running, Plan plan, Follower follower, PrintStream err, boolean terminal)
             throws Exception {
@@ -117,7 +122,7 @@ public final class Bench {
             for (Target target : served) {
                 if (possible.contains(workload) && !workload.canRunOn(target)) {
                     possible.remove(workload);
-                    err.println(workload.name() + ": left out, as " + target.name() + " does not have it");
+                    err.println(workload.name() + ": left out, as " + target.name() + " does not support it");
                 }
             }
         }

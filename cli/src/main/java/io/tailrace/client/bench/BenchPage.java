@@ -7,13 +7,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The one page of figures, in Markdown: how they came about, then the measures that people ask for, in words. */
+/** Renders the results as a Markdown page: the test conditions, then the main measures with readable titles. */
 public final class BenchPage {
 
-    /** Words for the measures of {@link Suite#page}, in the order of the page. */
-    private static final Map<String, String> WORDS = new LinkedHashMap<>();
+    /** The row titles for the measures of {@link Suite#page}, in page order. */
+    private static final Map<String, String> TITLES = new LinkedHashMap<>();
 
-    /** Beginnings of measures that are either in {@link #WORDS} or left out: the table of {@link Report} has them all. */
+    /**
+     * Prefixes of measures that appear only if {@link #TITLES} has a title for them. {@link Report} shows all measures.
+     */
     private static final List<String> COVERED = new ArrayList<>();
 
     static {
@@ -42,12 +44,12 @@ public final class BenchPage {
         add(prefix, "ack.p99_9", "… p99.9, ms");
     }
 
-    private static void add(String prefix, String measure, String words) {
-        WORDS.put(prefix + measure, words);
+    private static void add(String prefix, String measure, String rowTitle) {
+        TITLES.put(prefix + measure, rowTitle);
         COVERED.add(prefix);
     }
 
-    /** @param facts how it was measured, by headings, in their order */
+    /** @param facts the test conditions by heading, in display order */
     public static String markdown(Comparison comparison, Map<String, String> facts) {
         List<String> names = comparison.targets().stream().map(Target::name).toList();
         List<String> lines = new ArrayList<>(List.of("# " + String.join(" beside ", names), "", "| | |", "|---|---|"));
@@ -61,9 +63,9 @@ public final class BenchPage {
         lines.add("| | " + String.join(" | ", names) + (two ? " | ratio |" : " |"));
         lines.add("|---|" + "---|".repeat(names.size() + (two ? 1 : 0)));
         Map<String, Comparison.Row> rows = comparison.rows();
-        WORDS.forEach((name, words) -> {
+        TITLES.forEach((name, rowTitle) -> {
             if (rows.containsKey(name)) {
-                lines.add(line(words, rows.get(name)));
+                lines.add(line(rowTitle, rows.get(name)));
             }
         });
         rows.forEach((name, row) -> {
@@ -74,8 +76,8 @@ public final class BenchPage {
         return String.join("\n", lines) + "\n";
     }
 
-    private static String line(String words, Comparison.Row row) {
-        StringBuilder line = new StringBuilder("| ").append(words).append(" |");
+    private static String line(String rowTitle, Comparison.Row row) {
+        StringBuilder line = new StringBuilder("| ").append(rowTitle).append(" |");
         int targets = row.samples().size();
         for (int i = 0; i < targets; i++) {
             line.append(' ').append(Report.number(row.median(i)));

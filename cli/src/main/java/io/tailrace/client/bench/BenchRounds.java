@@ -7,22 +7,22 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Runs workloads on one or two targets, and keeps the rounds that count.
+ * Runs workloads on one or two targets, and keeps the undisturbed rounds.
  *
- * <p>Two targets take turns as A B B A A B …, so that a machine that grows slower, or a neighbour that comes and goes, weighs on both alike.
- * A round beside which the machine did too much else is run again.
+ * <p>Two targets run in the order A B B A A B, so that a slowing machine or a noisy neighbour affects both equally. A
+ * round is repeated if other processes used too much CPU during it.
  */
 final class BenchRounds {
 
-    /** A round costs as much as the one before it, but for this share: the broker is warm. */
-    private static final double SETTLED = 0.1;
+    /** The broker counts as warm when a round's cost is within this fraction of the previous round's. */
+    private static final double WARM_TOLERANCE = 0.1;
 
     /**
-     * How rounds are run.
+     * The settings for rounds.
      *
-     * @param rounds of each workload on each target
-     * @param warmUps rounds before them at most
-     * @param othersShare of the machine's CPU that may go to others while a round runs, 0 to 1
+     * @param rounds the number of rounds of each workload on each target
+     * @param warmUps the maximum number of warm-up rounds
+     * @param othersShare the fraction of the machine's CPU that other processes may use during a round
      */
     record Rules(int rounds, int warmUps, double othersShare) {}
 
@@ -33,7 +33,7 @@ final class BenchRounds {
     private int warmUps;
     private boolean settled;
     private int disturbed;
-    private final List<String> without = new ArrayList<>();
+    private final List<String> withoutResult = new ArrayList<>();
 
     /** @param machine reports the machine's work so far: {@link OtherWork#read} */
     BenchRounds(Comparison comparison, Rules rules, Progress progress, Function<Target, Optional<OtherWork>> machine) {
@@ -43,7 +43,7 @@ final class BenchRounds {
         this.machine = machine;
     }
 
-    /** Until a round costs each target what the one before did, or as often as the rules say. */
+    /** Runs warm-up rounds until the cost is stable on every target, or the maximum is reached. */
     void warmUp(List<Target> targets, Workload workload) throws Exception {
         double[] costs = new double[targets.size()];
         while (!settled && warmUps < rules.warmUps()) {
@@ -52,14 +52,14 @@ final class BenchRounds {
                 Target target = targets.get(turn);
                 begin(warmUps == 0, "warming " + target.name());
                 double cost = cost(target, workload);
-                settled &= Math.abs(cost - costs[turn]) <= SETTLED * costs[turn];
+                settled &= Math.abs(cost - costs[turn]) <= WARM_TOLERANCE * costs[turn];
                 costs[turn] = cost;
             }
             warmUps++;
         }
     }
 
-    /** CPU seconds of the target, or seconds where its process is not known. */
+    /** Runs the workload and returns the target's CPU seconds, or the wall time if its process is unknown. */
     private double cost(Target target, Workload workload) throws Exception {
         Optional<ProcessStats> before = target.stats();
         long startNs = System.nanoTime();
@@ -71,9 +71,9 @@ final class BenchRounds {
     }
 
     /**
-     * Runs a workload until each target has its rounds. Of those that are disturbed each target may repeat as many as it has to run.
+     * Runs a workload until each target has enough undisturbed rounds, or twice the planned number in total.
      *
-     * @throws Exception if the workload fails; a comparison with holes would be read as if it had none
+     * @throws Exception if the workload fails, because an incomplete comparison would mislead
      */
     void run(List<Target> targets, Workload workload) throws Exception {
         int[] counted = new int[targets.size()];
@@ -98,7 +98,7 @@ final class BenchRounds {
         }
         for (int i = 0; i < counted.length; i++) {
             if (counted[i] == 0) {
-                without.add(workload.name() + " on " + targets.get(i).name());
+                withoutResult.add(workload.name() + " on " + targets.get(i).name());
             }
         }
     }
@@ -111,7 +111,7 @@ final class BenchRounds {
         }
     }
 
-    /** What became of the rounds, in a sentence or two. */
+    /** Returns a short summary of the counted and discarded rounds. */
     String summary() {
         StringBuilder text = new StringBuilder()
                 .append(rules.rounds())
@@ -123,13 +123,13 @@ final class BenchRounds {
                 .append(" left out, as others used more than ")
                 .append(Report.number(100 * rules.othersShare()))
                 .append(" % of the machine's CPU meanwhile");
-        if (!without.isEmpty()) {
-            text.append(". No round counts of ").append(String.join(", ", without));
+        if (!withoutResult.isEmpty()) {
+            text.append(". No undisturbed round of ").append(String.join(", ", withoutResult));
         }
         return text.toString();
     }
 
-    /** The order of the targets, for {@code rounds} runs of each of {@code targetCount} targets. */
+    /** Returns the order of the targets, for {@code rounds} runs of each of {@code targetCount} targets. */
     static int[] turns(int targetCount, int rounds) {
         int[] turns = new int[targetCount * rounds];
         for (int round = 0; round < rounds; round++) {

@@ -20,7 +20,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Apache Kafka's clients, set up alike for every broker. */
+/** Creates Apache Kafka's clients with the same settings for every broker. */
 public final class Clients {
 
     private static final int ADMIN_TIMEOUT_S = 120;
@@ -52,12 +52,12 @@ public final class Clients {
                 Map.of("bootstrap.servers", target.bootstrap(), "default.api.timeout.ms", ADMIN_TIMEOUT_S * 1000));
     }
 
-    /** A new topic under a name that was never used; returns when every partition answers for its end offset. */
+    /** Creates a topic with a unique name, and waits until every partition returns its end offset. */
     public static String createTopic(Target target, int partitionCount, Map<String, String> configs) throws Exception {
         return createTopic(target, partitionCount, 1, configs);
     }
 
-    /** As above, with so many replicas of each partition. */
+    /** Creates a topic with a unique name and the given replication factor. */
     static String createTopic(Target target, int partitionCount, int replicas, Map<String, String> configs)
             throws Exception {
         String topic = "bench-" + UUID.randomUUID();
@@ -70,7 +70,7 @@ public final class Clients {
         return topic;
     }
 
-    /** Waits until it is gone for this client. */
+    /** Deletes the topic and waits for the response. */
     public static void deleteTopic(Target target, String topic) throws Exception {
         try (Admin admin = admin(target)) {
             admin.deleteTopics(List.of(topic)).all().get(ADMIN_TIMEOUT_S, TimeUnit.SECONDS);
@@ -78,9 +78,9 @@ public final class Clients {
     }
 
     /**
-     * Returns when every partition answers for its end offset.
+     * Waits until every partition returns its end offset.
      *
-     * @throws IllegalStateException if one is not {@code expected}: the broker has lost records, or made some up
+     * @throws IllegalStateException if an end offset is not {@code expected}, which means lost or extra records
      */
     static void awaitEnds(Target target, String topic, int partitionCount, long expected) throws Exception {
         try (Admin admin = admin(target)) {
@@ -93,7 +93,9 @@ public final class Clients {
         }
     }
 
-    /** A broker may answer that the topic was created before it knows the topic itself: then we ask again. */
+    /**
+     * Returns the end offsets. It retries, because a broker may confirm a topic's creation before it knows the topic.
+     */
     private static Map<TopicPartition, ListOffsetsResultInfo> ends(Admin admin, String topic, int partitionCount)
             throws Exception {
         Map<TopicPartition, OffsetSpec> ends = new HashMap<>();

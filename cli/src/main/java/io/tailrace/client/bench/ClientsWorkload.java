@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * What the reactive client and kafka-clients cost a program, whatever the broker: CPU and allocated bytes for each record, the time until a record is confirmed, and members of a group that have nothing to read. They take
- * turns in this process, each first every other time; garbage collection counts, just-in-time compilers do not.
+ * Compares the reactive client with kafka-clients: CPU and allocation per record, acknowledgement latency, and the cost
+ * of idle group members. Both run in this process, in alternating order. CPU time includes garbage collection but not
+ * JIT compilation.
  */
 final class ClientsWorkload implements Workload {
 
@@ -22,7 +23,7 @@ final class ClientsWorkload implements Workload {
     private static final int MEMBERS = 100;
     private static final int PAUSE_MS = 3;
     private static final int SETTLE_MS = 5_000;
-    private static final long HIGHEST_NS = 60_000_000_000L;
+    private static final long MAX_LATENCY_NS = 60_000_000_000L;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private enum Contestant {
@@ -36,7 +37,6 @@ final class ClientsWorkload implements Workload {
         }
     }
 
-    /** Something that is measured. */
     private interface Work {
         void run() throws Exception;
     }
@@ -93,7 +93,7 @@ final class ClientsWorkload implements Workload {
             cost(found, "write", contestant, () -> client.write(topic, records, value));
             cost(found, "read", contestant, () -> client.read(topic, records));
             cost(found, "join", contestant, () -> client.readAsMember(topic, records));
-            Histogram confirmed = new Histogram(HIGHEST_NS, 3);
+            Histogram confirmed = new Histogram(MAX_LATENCY_NS, 3);
             for (int i = 0; i < records / 1_000; i++) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
                 long beginNs = System.nanoTime();

@@ -7,9 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * What was measured on one or two targets, run by run. The figure of a measure is the median of its runs.
- */
+/** The samples of one or two targets. The reported value of a measure is the median of its samples. */
 public final class Comparison {
 
     private final List<Target> targets;
@@ -40,7 +38,7 @@ public final class Comparison {
             return samples.get(target).stream().mapToDouble(d -> d).max().orElse(Double.NaN);
         }
 
-        /** The first target against the second. */
+        /** Returns the first target's median divided by the second's. */
         double ratio() {
             return median(0) / median(1);
         }

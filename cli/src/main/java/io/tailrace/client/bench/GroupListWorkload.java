@@ -23,20 +23,20 @@ import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetCommitResponse;
 
 /**
- * Makes many groups by committing one offset in each, and lists them.
+ * Creates many groups by committing one offset in each, and lists them.
  *
- * <p>Groups are created over many connections at a time, as many clients would. Each connection finds the coordinator, sends the
- * commit, and starts the next group after the response. For {@code commit_alone} one connection does the same. Its commits share
- * no sync, which is the worst case for a broker that syncs before it responds.
+ * <p>Groups are created over many connections at a time, as many clients would. Each connection finds the coordinator,
+ * sends the commit, and starts the next group after the response. For {@code commit_alone} one connection does the
+ * same. Its commits share no sync, which is the worst case for a broker that syncs before it responds.
  */
 record GroupListWorkload(int groups) implements Workload {
 
     private static final int CONNECTIONS = 50;
-    private static final int ALONE = 500;
-    private static final int DELETED_AT_ONCE = 500;
+    private static final int SINGLE_CONNECTION_GROUPS = 500;
+    private static final int DELETE_BATCH_SIZE = 500;
     private static final int TIMEOUT_S = 120;
     private static final int LISTINGS = 5;
-    /** Of one commit, 10 ms apart, while its coordinator gets ready. */
+    /** The maximum attempts of one commit, 10 ms apart, while its coordinator is loading. */
     private static final int ATTEMPTS = 1_000;
 
     @Override
@@ -51,16 +51,16 @@ record GroupListWorkload(int groups) implements Workload {
         try (Admin admin = Clients.admin(target)) {
             List<String> ids =
                     IntStream.range(0, groups).mapToObj(i -> prefix + i).toList();
-            List<String> alone = IntStream.range(0, ALONE)
+            List<String> alone = IntStream.range(0, SINGLE_CONNECTION_GROUPS)
                     .mapToObj(i -> prefix + "alone-" + i)
                     .toList();
-            // The coordinator's topic is there, and both sides are warm, before the clock runs.
+            // Create the offsets topic and warm up both sides before measuring.
             createOver(1, target, topic, alone);
             QuietDisk.await();
-            double aloneMs = createOver(1, target, topic, alone) / ALONE;
+            double aloneMs = createOver(1, target, topic, alone) / SINGLE_CONNECTION_GROUPS;
             QuietDisk.await();
             double createMs = createOver(CONNECTIONS, target, topic, ids);
-            double listMs = listMs(admin, prefix, groups + ALONE);
+            double listMs = listMs(admin, prefix, groups + SINGLE_CONNECTION_GROUPS);
             delete(admin, ids);
             delete(admin, alone);
             return List.of(
@@ -72,7 +72,7 @@ record GroupListWorkload(int groups) implements Workload {
         }
     }
 
-    /** How long it takes, in milliseconds. */
+    /** Creates the groups and returns the elapsed milliseconds. */
     private static double createOver(int connections, Target target, String topic, List<String> ids) throws Exception {
         try (ExecutorService threads = Executors.newFixedThreadPool(connections)) {
             List<KafkaSocket> sockets = new ArrayList<>();
@@ -147,8 +147,8 @@ record GroupListWorkload(int groups) implements Workload {
     }
 
     private static void delete(Admin admin, List<String> ids) throws Exception {
-        for (int from = 0; from < ids.size(); from += DELETED_AT_ONCE) {
-            admin.deleteConsumerGroups(ids.subList(from, Math.min(ids.size(), from + DELETED_AT_ONCE)))
+        for (int from = 0; from < ids.size(); from += DELETE_BATCH_SIZE) {
+            admin.deleteConsumerGroups(ids.subList(from, Math.min(ids.size(), from + DELETE_BATCH_SIZE)))
                     .all()
                     .get(TIMEOUT_S, TimeUnit.SECONDS);
         }

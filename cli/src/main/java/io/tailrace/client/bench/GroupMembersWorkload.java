@@ -17,14 +17,14 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
- * Joins many members of the consumer protocol to groups of ten over one connection, each with one heartbeat, and looks at what they cost the
- * broker: time, CPU and, where the broker is a JVM of the same user, heap. For a broker alone: it takes the one address to be every group's
- * coordinator.
+ * Joins many consumer-protocol members to groups of ten, with one heartbeat each over one connection. It measures the
+ * broker's time, CPU and, for a JVM of the same user, heap. It needs a single broker, which it assumes to coordinate
+ * every group.
  */
 record GroupMembersWorkload(int members) implements Workload {
 
-    private static final int MEMBERS_EACH = 10;
-    private static final int AT_ONCE = 100;
+    private static final int MEMBERS_PER_GROUP = 10;
+    private static final int MAX_IN_FLIGHT = 100;
 
     @Override
     public String name() {
@@ -33,20 +33,20 @@ record GroupMembersWorkload(int members) implements Workload {
 
     @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
-        String topic = Clients.createTopic(target, MEMBERS_EACH, Map.of());
+        String topic = Clients.createTopic(target, MEMBERS_PER_GROUP, Map.of());
         String prefix = "bench-" + UUID.randomUUID() + '-';
         Map<String, String> groupOf = new HashMap<>();
         try (KafkaSocket socket = new KafkaSocket(target)) {
-            // The coordinator's topic is there before the clock runs.
+            // Create the offsets topic before measuring.
             socket.findCoordinator(prefix + 0);
             QuietDisk.await();
             OptionalLong heapBefore = heap(target);
             Optional<ProcessStats> before = target.stats();
             long startNs = System.nanoTime();
-            for (int from = 0; from < members; from += AT_ONCE) {
-                int to = Math.min(members, from + AT_ONCE);
+            for (int from = 0; from < members; from += MAX_IN_FLIGHT) {
+                int to = Math.min(members, from + MAX_IN_FLIGHT);
                 for (int member = from; member < to; member++) {
-                    String groupId = prefix + member / MEMBERS_EACH;
+                    String groupId = prefix + member / MEMBERS_PER_GROUP;
                     String memberId = Uuid.randomUuid().toString();
                     groupOf.put(memberId, groupId);
                     socket.send(heartbeat(groupId, memberId, 0, topic));
@@ -105,11 +105,11 @@ record GroupMembersWorkload(int members) implements Workload {
         int sent = 0;
         for (Map.Entry<String, String> member : groupOf.entrySet()) {
             socket.send(heartbeat(member.getValue(), member.getKey(), -1, topic));
-            if (++sent % AT_ONCE == 0) {
-                awaitLeft(socket, AT_ONCE);
+            if (++sent % MAX_IN_FLIGHT == 0) {
+                awaitLeft(socket, MAX_IN_FLIGHT);
             }
         }
-        awaitLeft(socket, sent % AT_ONCE);
+        awaitLeft(socket, sent % MAX_IN_FLIGHT);
     }
 
     private static void awaitLeft(KafkaSocket socket, int count) throws IOException {

@@ -21,18 +21,19 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stock consumers in one group: the time until all have a fair share again after all have joined, one more has joined, one has
- * left, and one has vanished.
+ * Measures how long a group of stock consumers takes to become balanced: after the first join, and after one member
+ * joins, leaves or crashes.
  *
- * <p>Each figure includes the protocol's timers. Members learn of a rebalance at their next heartbeat (500 ms here for classic
- * members, by default 5 s for the consumer protocol). A vanished member's session lasts 6 s and 45 s. A join or leave may fall
- * anywhere in the others' interval, so it is repeated at evenly spread moments, and the mean is reported.
+ * <p>Each figure includes the protocol's timers. Members learn of a rebalance at their next heartbeat (500 ms here for
+ * classic members, by default 5 s for the consumer protocol). A crashed member's session lasts 6 s and 45 s
+ * respectively. A join or leave may fall anywhere in the others' interval, so it is repeated at evenly spread moments,
+ * and the mean is reported.
  *
  * @param protocol classic or consumer
  */
 record GroupRebalanceWorkload(String protocol, int members) implements Workload {
 
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(120);
+    private static final long SETTLE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
     private static final String CLASSIC = "classic";
     private static final int CHANGES = 5;
     private static final int CLASSIC_HEARTBEAT_MS = 500;
@@ -46,29 +47,29 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
     @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
         String topic = Clients.createTopic(target, 2 * members, Map.of());
-        Crew crew = new Crew(target, topic);
+        TestGroup group = new TestGroup(target, topic);
         try {
             QuietDisk.await();
             List<Measure> found = new ArrayList<>();
-            crew.join(members);
-            found.add(measure("join_" + members, crew.settledMs("join_" + members)));
+            group.join(members);
+            found.add(measure("join_" + members, group.settledMs("join_" + members)));
             double joinMs = 0;
             double leaveMs = 0;
             for (int change = 0; change < CHANGES; change++) {
                 pause(change);
-                crew.join(1);
-                joinMs += crew.settledMs("join_one");
+                group.join(1);
+                joinMs += group.settledMs("join_one");
                 pause(change);
-                crew.end(CloseOptions.GroupMembershipOperation.LEAVE_GROUP);
-                leaveMs += crew.settledMs("leave_one");
+                group.end(CloseOptions.GroupMembershipOperation.LEAVE_GROUP);
+                leaveMs += group.settledMs("leave_one");
             }
             found.add(measure("join_one", joinMs / CHANGES));
             found.add(measure("leave_one", leaveMs / CHANGES));
-            crew.loseOne();
-            found.add(measure("replace_killed", crew.settledMs("replace_killed")));
+            group.loseOne();
+            found.add(measure("replace_killed", group.settledMs("replace_killed")));
             return found;
         } finally {
-            crew.close();
+            group.close();
             Clients.deleteTopic(target, topic);
         }
     }
@@ -77,14 +78,14 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
         return new Measure(name() + '.' + what, ms, "ms");
     }
 
-    /** Until the group has been at rest for two intervals, and on to another place in the third each time. */
+    /** Sleeps for two heartbeat intervals, plus a fraction of a third that differs for each change. */
     private void pause(int change) throws InterruptedException {
         int intervalMs = protocol.equals(CLASSIC) ? CLASSIC_HEARTBEAT_MS : CONSUMER_HEARTBEAT_MS;
         Thread.sleep(2L * intervalMs + (long) change * intervalMs / CHANGES);
     }
 
-    /** The members and their partitions. */
-    private final class Crew {
+    /** The group's consumers and their assigned partitions. */
+    private final class TestGroup {
 
         private final Target target;
         private final String topic;
@@ -93,7 +94,7 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
         private final List<Worker> workers = new ArrayList<>();
         private long changedNs;
 
-        Crew(Target target, String topic) {
+        TestGroup(Target target, String topic) {
             this.target = target;
             this.topic = topic;
         }
@@ -115,7 +116,7 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
             last.join();
         }
 
-        /** One of as many members as there were at first vanishes, with the shares of all at rest. */
+        /** Makes one member of a stable, full-size group disappear without leaving the group. */
         void loseOne() throws IOException, InterruptedException {
             if (protocol.equals(CLASSIC)) {
                 pause(0);
@@ -125,10 +126,10 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
             end(CloseOptions.GroupMembershipOperation.LEAVE_GROUP);
             SilentMember doomed = new SilentMember(target, groupId, topic);
             doomed.start();
-            long deadlineNs = System.nanoTime() + PATIENCE_NS;
+            long deadlineNs = System.nanoTime() + SETTLE_TIMEOUT_NS;
             while (doomed.held() == 0 || owners.size() + doomed.held() < 2 * members) {
                 if (System.nanoTime() > deadlineNs) {
-                    throw new IllegalStateException(name() + ": the member that is to vanish gets no share");
+                    throw new IllegalStateException(name() + ": the silent member was assigned no partition");
                 }
                 Thread.sleep(1);
             }
@@ -138,7 +139,7 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
         }
 
         double settledMs(String what) throws InterruptedException {
-            long deadlineNs = changedNs + PATIENCE_NS;
+            long deadlineNs = changedNs + SETTLE_TIMEOUT_NS;
             while (!isFair()) {
                 if (System.nanoTime() > deadlineNs) {
                     throw new IllegalStateException(name() + "." + what + ": the group does not settle");
@@ -156,10 +157,10 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
             Map<Worker, Integer> shares = new HashMap<>();
             workers.forEach(worker -> shares.put(worker, 0));
             owners.values().forEach(owner -> shares.merge(owner, 1, Integer::sum));
-            int least = partitions / workers.size();
-            int most = (partitions + workers.size() - 1) / workers.size();
+            int min = partitions / workers.size();
+            int max = (partitions + workers.size() - 1) / workers.size();
             return shares.size() == workers.size()
-                    && shares.values().stream().allMatch(share -> share >= least && share <= most);
+                    && shares.values().stream().allMatch(share -> share >= min && share <= max);
         }
 
         void close() throws InterruptedException {
@@ -172,15 +173,15 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
 
     private final class Worker extends Thread implements ConsumerRebalanceListener {
 
-        private final Crew crew;
+        private final TestGroup group;
         private final KafkaConsumer<byte[], byte[]> consumer;
         private volatile CloseOptions.@Nullable GroupMembershipOperation ending;
 
-        Worker(Crew crew) {
-            this.crew = crew;
+        Worker(TestGroup group) {
+            this.group = group;
             Map<String, Object> settings = new HashMap<>();
-            settings.put("bootstrap.servers", crew.target.bootstrap());
-            settings.put("group.id", crew.groupId);
+            settings.put("bootstrap.servers", group.target.bootstrap());
+            settings.put("group.id", group.groupId);
             settings.put("group.protocol", protocol);
             settings.put("enable.auto.commit", false);
             if (protocol.equals(CLASSIC)) {
@@ -198,28 +199,28 @@ record GroupRebalanceWorkload(String protocol, int members) implements Workload 
 
         @Override
         public void run() {
-            consumer.subscribe(List.of(crew.topic), this);
+            consumer.subscribe(List.of(group.topic), this);
             CloseOptions.GroupMembershipOperation how = ending;
             while (how == null) {
                 try {
                     consumer.poll(Duration.ofMillis(100));
                 } catch (WakeupException ended) {
-                    // Asked to stop.
+                    // end() woke the consumer.
                 }
                 how = ending;
             }
             consumer.close(CloseOptions.groupMembershipOperation(how));
-            crew.owners.values().removeIf(owner -> owner == this);
+            group.owners.values().removeIf(owner -> owner == this);
         }
 
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
-            assigned.forEach(partition -> crew.owners.put(partition, this));
+            assigned.forEach(partition -> group.owners.put(partition, this));
         }
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> revoked) {
-            revoked.forEach(partition -> crew.owners.remove(partition, this));
+            revoked.forEach(partition -> group.owners.remove(partition, this));
         }
 
         @Override

@@ -15,24 +15,23 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** Apache Kafka's own clients, each consumer on a thread of its own, as they want it. */
+/** Apache Kafka's own clients. Each group member needs its own thread. */
 final class KafkaRecordClient implements RecordClient {
 
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    /** A consumer that does nothing but poll. */
+    /** An idle group member and its polling thread. */
     private record Member(KafkaConsumer<byte[], byte[]> consumer, Thread thread) {}
 
     private final Target target;
     private final int batchBytes;
-    private final KafkaProducer<byte[], byte[]> hasty;
+    private final KafkaProducer<byte[], byte[]> unbatchedProducer;
     private final List<Member> members = new ArrayList<>();
 
-    /** @param batchBytes the largest batch */
     KafkaRecordClient(Target target, int batchBytes) {
         this.target = target;
         this.batchBytes = batchBytes;
-        this.hasty = Clients.producer(target, Map.of("linger.ms", 0));
+        this.unbatchedProducer = Clients.producer(target, Map.of("linger.ms", 0));
     }
 
     @Override
@@ -54,7 +53,7 @@ final class KafkaRecordClient implements RecordClient {
 
     @Override
     public void writeOne(String topic, byte[] value) throws Exception {
-        hasty.send(new ProducerRecord<>(topic, value)).get();
+        unbatchedProducer.send(new ProducerRecord<>(topic, value)).get();
     }
 
     @Override
@@ -110,7 +109,7 @@ final class KafkaRecordClient implements RecordClient {
                 try (consumer) {
                     poll(consumer, Integer.MAX_VALUE);
                 } catch (WakeupException ended) {
-                    // as it should
+                    // close() woke the consumer
                 }
             })));
         }
@@ -118,7 +117,7 @@ final class KafkaRecordClient implements RecordClient {
 
     @Override
     public void close() {
-        hasty.close();
+        unbatchedProducer.close();
         members.forEach(member -> member.consumer().wakeup());
         for (Member member : members) {
             try {

@@ -22,8 +22,8 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
 
 /**
- * One connection on which requests are written and answers read by hand, in order: many of them cost little beside the broker, which clients
- * with their threads would not. Not safe for several threads.
+ * A blocking connection that sends raw requests and reads their responses in order. Many of these use little CPU,
+ * unlike clients with their own threads. Not thread-safe.
  */
 final class KafkaSocket implements AutoCloseable {
 
@@ -52,7 +52,7 @@ final class KafkaSocket implements AutoCloseable {
         waiting.add(header);
     }
 
-    /** The answer to the first request that has none yet. */
+    /** Reads the response to the oldest request in flight. */
     <R extends AbstractResponse> R read(Class<R> kind) throws IOException {
         RequestHeader header = waiting.remove();
         byte[] frame = new byte[in.readInt()];
@@ -68,7 +68,7 @@ final class KafkaSocket implements AutoCloseable {
         return read(kind);
     }
 
-    /** Looks for a group's coordinator, again until there is one: the first to ask makes the topic that it lives on. */
+    /** Retries FindCoordinator until it succeeds. The first such request creates the offsets topic. */
     void findCoordinator(String groupId) throws IOException, InterruptedException {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         while (true) {

@@ -18,23 +18,22 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * How long a record takes at a fixed rate: to be acknowledged by all in-sync replicas, and to reach a consumer.
+ * Measures the acknowledgement (acks=all) and end-to-end latency of records at a fixed rate.
  *
- * <p>The load is open: record {@code n} is due at {@code start + n / rate} whatever became of the ones before, and its latency counts from
- * when it was due, not from when a stalled sender got round to it. So a pause of the broker is charged to every record that it delayed
- * (no coordinated omission).
+ * <p>The load is open-loop: record {@code n} is due at {@code start + n / rate}, and its latency counts from that time,
+ * not from the actual send. So a broker pause is charged to every record that it delayed (no coordinated omission).
  *
- * @param ratePerS records a second
- * @param warmS seconds that are not counted
- * @param secondsS seconds that are
- * @param replicas of the partition
- * @param configs of the topic
+ * @param ratePerS records per second
+ * @param warmS the warm-up time in seconds
+ * @param secondsS the measured time in seconds
+ * @param replicas the replication factor
+ * @param configs the topic's settings
  */
 record LatencyWorkload(
         String name, int ratePerS, int warmS, int secondsS, int recordBytes, int replicas, Map<String, String> configs)
         implements Workload {
 
-    private static final long HIGHEST_NS = 60_000_000_000L;
+    private static final long MAX_LATENCY_NS = 60_000_000_000L;
     private static final int DRAIN_POLLS = 50;
 
     @Override
@@ -45,8 +44,8 @@ record LatencyWorkload(
     @Override
     public List<Measure> run(Target target, Progress progress) throws Exception {
         String topic = Clients.createTopic(target, 1, replicas, configs);
-        Histogram acks = new ConcurrentHistogram(HIGHEST_NS, 3);
-        Histogram deliveries = new ConcurrentHistogram(HIGHEST_NS, 3);
+        Histogram acks = new ConcurrentHistogram(MAX_LATENCY_NS, 3);
+        Histogram deliveries = new ConcurrentHistogram(MAX_LATENCY_NS, 3);
         AtomicLong failed = new AtomicLong();
         AtomicLong seen = new AtomicLong();
         long total = (long) ratePerS * (warmS + secondsS);
@@ -69,7 +68,7 @@ record LatencyWorkload(
                 for (ConsumerRecord<byte[], byte[]> record : records) {
                     long dueNs = ByteBuffer.wrap(record.value()).getLong();
                     if (dueNs >= countedFromNs) {
-                        deliveries.recordValue(Math.clamp(nowNs - dueNs, 0, HIGHEST_NS));
+                        deliveries.recordValue(Math.clamp(nowNs - dueNs, 0, MAX_LATENCY_NS));
                     }
                     seen.incrementAndGet();
                 }
@@ -115,7 +114,7 @@ record LatencyWorkload(
                     if (error != null) {
                         failed.incrementAndGet();
                     } else if (dueNs >= countedFromNs) {
-                        acks.recordValue(Math.clamp(System.nanoTime() - dueNs, 0, HIGHEST_NS));
+                        acks.recordValue(Math.clamp(System.nanoTime() - dueNs, 0, MAX_LATENCY_NS));
                     }
                 });
             }

@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a JVM's heap holds that is reachable, as {@code jcmd PID GC.class_histogram} counts it after a full collection. Resident memory says
- * nothing of what a thing costs: a heap keeps what it once took from the system.
+ * Measures a JVM's live heap with {@code jcmd PID GC.class_histogram}, which runs a full collection. Resident memory
+ * would be misleading, because a heap keeps memory that it no longer uses.
  */
 final class LiveHeap {
 
@@ -19,7 +19,7 @@ final class LiveHeap {
 
     private LiveHeap() {}
 
-    /** Bytes; empty if the process is no JVM that we may ask. */
+    /** Returns the live bytes, or empty if the process is not a JVM that we can attach to. */
     static OptionalLong bytes(long pid) throws IOException {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
         Process asked = new ProcessBuilder(jcmd.toString(), Long.toString(pid), "GC.class_histogram")

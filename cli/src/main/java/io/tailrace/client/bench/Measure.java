@@ -2,8 +2,8 @@
 package io.tailrace.client.bench;
 
 /**
- * One number that a workload found.
+ * One value that a workload measured.
  *
- * @param name stable, dotted: {@code produce.1k.cpu_s_per_gb}
+ * @param name a stable, dotted name such as {@code produce.1k.cpu_s_per_gb}
  */
 public record Measure(String name, double value, String unit) {}

@@ -3,7 +3,7 @@ package io.tailrace.client.bench;
 
 import java.util.List;
 
-/** Resident memory of a broker after all that it has done so far; nothing where its process is not known. */
+/** Reports a broker's resident memory after the earlier workloads. Reports nothing if its process is unknown. */
 record MemoryWorkload() implements Workload {
 
     @Override

@@ -9,22 +9,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the machine does beside a round: CPU time that neither the broker under measurement nor the load used, by the kernel's own count
- * (proc_stat(5)). Time that a hypervisor gave to others counts too.
+ * A snapshot of CPU counters (proc_stat(5)), to find the CPU time used by processes other than the broker and the load.
+ * It includes time stolen by a hypervisor.
  *
- * @param cores of the machine, also those that this process may not use
- * @param machineS CPU seconds of the whole machine so far
- * @param oursS of them, those of the broker and of this process
- * @param atNs when this was read
+ * @param cores all cores of the machine, including those that this process may not use
+ * @param machineS the CPU seconds of the whole machine so far
+ * @param oursS the CPU seconds of the broker and this process
+ * @param atNs the time of the snapshot
  */
 record OtherWork(int cores, double machineS, double oursS, long atNs) {
 
     private static final Path STAT = Path.of("/proc/stat");
     private static final double TICKS_PER_S = 100;
-    /** Counters move in steps of 10 ms: of less than this they say nothing. */
-    private static final double SHORTEST_S = 1;
+    /** Shorter intervals are ignored, because the counters have a resolution of 10 ms. */
+    private static final double MIN_INTERVAL_S = 1;
 
-    /** Empty if the kernel does not report it, or the broker's process is not known. */
+    /** Returns a snapshot, or empty if {@code /proc/stat} is unavailable or the broker's process is unknown. */
     static Optional<OtherWork> read(Target target) {
         if (!Files.isReadable(STAT)) {
             return Optional.empty();
@@ -38,10 +38,10 @@ record OtherWork(int cores, double machineS, double oursS, long atNs) {
         });
     }
 
-    /** The share of all cores' time, 0 to 1, that went to others between an earlier look and this one. */
+    /** Returns the fraction of all cores' time that other processes used since {@code before}. */
     double shareSince(OtherWork before) {
         double tookS = (atNs - before.atNs) / 1e9;
-        if (tookS < SHORTEST_S) {
+        if (tookS < MIN_INTERVAL_S) {
             return 0;
         }
         double othersS = machineS - before.machineS - (oursS - before.oursS);
@@ -57,8 +57,8 @@ record OtherWork(int cores, double machineS, double oursS, long atNs) {
     }
 
     /**
-     * Of the line for all cores: user, nice, system and stolen time. Interrupts are left out: some kernels count them to the process that they
-     * interrupt too, and on a loopback interface they are the load's own.
+     * Sums the user, nice, system and steal time of the {@code cpu} line. Interrupts are excluded: some kernels also
+     * charge them to the interrupted process, and loopback interrupts belong to the load.
      */
     static double busySeconds(String line) {
         String[] fields = line.strip().split(" +");

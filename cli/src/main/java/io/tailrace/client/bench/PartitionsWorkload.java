@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Creates one topic of many partitions and waits until each of them answers for its end offset. */
+/** Creates one topic of many partitions and waits until each of them returns its end offset. */
 record PartitionsWorkload(String name, int partitionCount, int replicas) implements Workload {
 
     @Override

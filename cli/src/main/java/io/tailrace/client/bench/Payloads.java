@@ -3,7 +3,7 @@ package io.tailrace.client.bench;
 
 import java.util.Random;
 
-/** Record values made before the clock starts, so that making them costs the client nothing while it is measured. */
+/** Generates record values in advance, so that their creation is not measured. */
 final class Payloads {
 
     private static final int COUNT = 2000;
@@ -11,7 +11,9 @@ final class Payloads {
 
     private Payloads() {}
 
-    /** {@value #COUNT} different values of {@code sizeBytes} upper-case letters; the same in every run. */
+    /**
+     * Returns {@value #COUNT} different values of {@code sizeBytes} upper-case letters. They are the same in every run.
+     */
     static byte[][] letters(int sizeBytes) {
         Random random = new Random(SEED);
         byte[][] values = new byte[COUNT][sizeBytes];

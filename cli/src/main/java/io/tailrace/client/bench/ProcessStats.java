@@ -8,13 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What a Linux process has used so far, from {@code /proc} (proc(5)).
+ * The resource usage of a Linux process, from {@code /proc} (proc(5)).
  *
- * @param cpuS user and system time of all threads, seconds
- * @param jitS of it, the time of HotSpot's compiler threads; 0 for what is no HotSpot. A young JVM compiles for as long as it serves, which
- *     says nothing of how it serves when warm
- * @param residentBytes resident memory now
- * @param fileCount open file descriptors now
+ * @param cpuS the user and system time of all threads, in seconds
+ * @param jitS the part of it used by HotSpot's compiler threads, or 0 for other programs. It dominates in a young JVM,
+ *     and says nothing about a warm one
+ * @param residentBytes the current resident memory
+ * @param fileCount the number of open file descriptors
  */
 public record ProcessStats(double cpuS, double jitS, long residentBytes, int fileCount) {
 
@@ -23,7 +23,7 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
 
     private static final long PAGE_BYTES = 4096;
 
-    /** Fails if there is no such process. */
+    /** Reads the usage of a process. Throws if there is no such process. */
     public static ProcessStats read(long pid) {
         Path proc = Path.of("/proc", Long.toString(pid));
         try {
@@ -47,13 +47,13 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
         }
     }
 
-    /** Of two processes together. */
+    /** Returns the combined usage of both processes. */
     public ProcessStats plus(ProcessStats other) {
         return new ProcessStats(
                 cpuS + other.cpuS, jitS + other.jitS, residentBytes + other.residentBytes, fileCount + other.fileCount);
     }
 
-    /** Without the compiler threads. */
+    /** Returns the CPU seconds without the compiler threads. */
     public double busyS() {
         return cpuS - jitS;
     }
@@ -64,11 +64,11 @@ public record ProcessStats(double cpuS, double jitS, long residentBytes, int fil
             String thread = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
             return thread.startsWith("C1 Compiler") || thread.startsWith("C2 Compiler") ? cpuSeconds(fields(stat)) : 0;
         } catch (IOException e) {
-            return 0; // the thread ended between the listing and the look
+            return 0; // the thread ended after it was listed
         }
     }
 
-    /** The fields behind the command name, which is in brackets and may itself hold blanks and brackets. */
+    /** Returns the fields after the command name, which is in parentheses and may contain spaces and parentheses. */
     private static String[] fields(String stat) {
         return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
     }

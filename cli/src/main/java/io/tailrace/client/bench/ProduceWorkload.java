@@ -16,17 +16,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One producer as fast as it can, its records dealt over the partitions in turn, a run of {@code runLength} records to each; then, if asked,
- * one consumer that reads them all back.
+ * Measures one producer at full speed, which sends runs of records to the partitions in round-robin order. Optionally
+ * one consumer then reads them back.
  *
- * @param name stable and short
- * @param partitionCount partitions of the topic
- * @param recordBytes value size
- * @param recordCount how many records to send
- * @param runLength how many records in succession go to one partition: 1 scatters as a keyed producer does
- * @param producer producer settings beyond the defaults of the bench
- * @param replicas of each partition
- * @param topic topic configs
+ * @param name a short, stable name
+ * @param recordBytes the size of each value
+ * @param runLength the number of consecutive records per partition; 1 scatters them like a keyed producer
+ * @param producer producer settings beyond the bench's defaults
+ * @param replicas the replication factor
+ * @param topic the topic's settings
  * @param consume whether to read the records back afterwards
  */
 record ProduceWorkload(

@@ -3,7 +3,7 @@ package io.tailrace.client.bench;
 
 import java.io.PrintStream;
 
-/** One line on a terminal that says how far the run is; silent where there is no terminal. */
+/** A one-line progress bar. It prints nothing without a terminal. */
 final class Progress {
 
     private static final int BAR_WIDTH = 24;
@@ -22,20 +22,20 @@ final class Progress {
         this.stepCount = stepCount;
     }
 
-    /** The next of {@code stepCount} steps begins. */
+    /** Starts the next step. */
     void next(String title) {
         step++;
         again(title);
     }
 
-    /** The step is done once more. */
+    /** Restarts the current step. */
     void again(String title) {
         this.title = title;
         drawnMs = 0;
         at(0);
     }
 
-    /** How much of the current step is done, 0 to 1. Cheap enough to call for every few thousand records. */
+    /** Reports the completed fraction of the current step. It is cheap enough to call every few thousand records. */
     void at(double done) {
         long nowMs = System.currentTimeMillis();
         if (!terminal || nowMs - drawnMs < REDRAW_MS) {

@@ -7,28 +7,28 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Waits until the disk has nothing left to do.
+ * Waits until the disk is idle.
  *
- * <p>A broker that never syncs leaves its data to the kernel, which writes it back seconds later. That would delay the syncs of
- * the other broker in its turn. So every measured step begins on a disk without pending writes.
+ * <p>A broker that never syncs leaves its data to the kernel, which writes it back seconds later. That would delay the
+ * syncs of the other broker in its turn. So every measured step begins on a disk without pending writes.
  */
 final class QuietDisk {
 
     private static final Path MEMINFO = Path.of("/proc/meminfo");
     private static final long QUIET_KIB = 4096;
-    private static final long PATIENCE_S = 60;
+    private static final long TIMEOUT_S = 60;
     private static final long POLL_MS = 50;
 
     private QuietDisk() {}
 
-    /** Has the system write back what is dirty, and waits for it, for at most a minute; does nothing where there is no {@code /proc}. */
+    /** Writes back dirty pages and waits for up to a minute. Does nothing on systems without {@code /proc}. */
     static void await() throws IOException, InterruptedException {
         if (!Files.isReadable(MEMINFO)) {
             return;
         }
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         Process sync = new ProcessBuilder("sync").inheritIO().start();
-        if (!sync.waitFor(PATIENCE_S, TimeUnit.SECONDS)) {
+        if (!sync.waitFor(TIMEOUT_S, TimeUnit.SECONDS)) {
             sync.destroyForcibly();
         }
         while (unwrittenKib() > QUIET_KIB && System.nanoTime() < deadlineNs) {

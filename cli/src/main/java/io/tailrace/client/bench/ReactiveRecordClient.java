@@ -23,8 +23,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** The reactive client of this project. */
 final class ReactiveRecordClient implements RecordClient {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
-    private static final int UNDER_WAY = 100_000;
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final int MAX_IN_FLIGHT = 100_000;
 
     private final Vertx vertx = Vertx.vertx();
     private final TailraceClient client;
@@ -32,7 +32,6 @@ final class ReactiveRecordClient implements RecordClient {
     private final Consumer<byte[], byte[]> consumer;
     private final List<Cancellable> members = new ArrayList<>();
 
-    /** @param batchBytes the largest batch */
     ReactiveRecordClient(Target target, int batchBytes) {
         client = TailraceClient.create(
                 vertx, ClientOptions.of(target.bootstrap()).withMaxBatchBytes(batchBytes));
@@ -42,16 +41,18 @@ final class ReactiveRecordClient implements RecordClient {
 
     @Override
     public void write(String topic, int records, byte[] value) throws InterruptedException {
-        Semaphore room = new Semaphore(UNDER_WAY);
+        Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
         AtomicReference<Throwable> refusal = new AtomicReference<>();
         for (int i = 0; i < records; i++) {
-            room.acquire();
-            producer.send(new ProducerRecord<>(topic, value)).subscribe().with(written -> room.release(), failure -> {
-                refusal.set(failure);
-                room.release();
-            });
+            permits.acquire();
+            producer.send(new ProducerRecord<>(topic, value))
+                    .subscribe()
+                    .with(written -> permits.release(), failure -> {
+                        refusal.set(failure);
+                        permits.release();
+                    });
         }
-        room.acquire(UNDER_WAY);
+        permits.acquire(MAX_IN_FLIGHT);
         if (refusal.get() != null) {
             throw new IllegalStateException("a record was not written", refusal.get());
         }
@@ -59,7 +60,7 @@ final class ReactiveRecordClient implements RecordClient {
 
     @Override
     public void writeOne(String topic, byte[] value) {
-        producer.send(new ProducerRecord<>(topic, value)).await().atMost(PATIENCE);
+        producer.send(new ProducerRecord<>(topic, value)).await().atMost(TIMEOUT);
     }
 
     @Override
@@ -73,7 +74,7 @@ final class ReactiveRecordClient implements RecordClient {
     }
 
     private static void await(Multi<?> stream, int records) {
-        stream.select().first(records).onItem().ignoreAsUni().await().atMost(PATIENCE);
+        stream.select().first(records).onItem().ignoreAsUni().await().atMost(TIMEOUT);
     }
 
     @Override
@@ -87,7 +88,7 @@ final class ReactiveRecordClient implements RecordClient {
     @Override
     public void close() {
         members.forEach(Cancellable::cancel);
-        client.close(Duration.ofSeconds(10)).await().atMost(PATIENCE);
+        client.close(Duration.ofSeconds(10)).await().atMost(TIMEOUT);
         vertx.close().toCompletionStage().toCompletableFuture().join();
     }
 }

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.bench;
 
-/** A client library that is measured. Each method returns when all is done. */
+/** A client library under test. Each method blocks until its work is complete. */
 interface RecordClient extends AutoCloseable {
 
-    /** As many at once as the client takes. */
+    /** Writes the records, with as many in flight as the client allows. */
     void write(String topic, int records, byte[] value) throws Exception;
 
-    /** Without waiting for others. */
+    /** Writes one record without lingering. */
     void writeOne(String topic, byte[] value) throws Exception;
 
-    /** All partitions, from the beginning on. */
+    /** Reads all partitions from the beginning. */
     void read(String topic, int records) throws Exception;
 
-    /** As {@link #read}, as the only member of a new group, which commits. */
+    /** Like {@link #read}, but as the only member of a new group that commits its offsets. */
     void readAsMember(String topic, int records) throws Exception;
 
-    /** Members of one group, which stay until this is closed. */
+    /** Starts the members of one group. They stay until this client is closed. */
     void join(String topic, int members);
 
     @Override

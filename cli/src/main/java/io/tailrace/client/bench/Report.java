@@ -7,7 +7,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 
-/** A {@link Comparison} as a table for people or as JSON. */
+/** Formats a {@link Comparison} as a text table or as JSON. */
 public final class Report {
 
     private Report() {}
@@ -55,7 +55,7 @@ public final class Report {
         return new JsonObject().put("measures", measures);
     }
 
-    /** Three significant digits, no exponent; a dash for what was not measured. */
+    /** Formats about three significant digits without an exponent, or a dash for a missing value. */
     public static String number(double value) {
         if (Double.isNaN(value)) {
             return "–";

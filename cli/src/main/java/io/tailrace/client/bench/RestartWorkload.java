@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Stops a broker with many written partitions, cleanly or by {@code kill -9}, and restarts it on its data. It measures from the
- * start command until the first response, and until every partition reports the acknowledged end offset. Only for targets that
- * name a {@link Target#startCommand}.
+ * Stops a broker with many written partitions, cleanly or by {@code kill -9}, and restarts it on its data. It measures
+ * from the start command until the first response, and until every partition reports the acknowledged end offset. Only
+ * for targets that name a {@link Target#startCommand}.
  *
- * @param partitionCount of one topic
+ * @param partitionCount the number of partitions of the test topic
  * @param recordsEach how many records of 100 bytes each partition gets
- * @param killed whether it ends by {@code kill -9}
+ * @param killed whether the broker is stopped by {@code kill -9}
  */
 record RestartWorkload(String name, int partitionCount, int recordsEach, boolean killed) implements Workload {
 
@@ -45,7 +45,7 @@ record RestartWorkload(String name, int partitionCount, int recordsEach, boolean
         return found;
     }
 
-    /** Starts on empty storage, writes to every partition, and ends the broker. */
+    /** Starts on empty storage, writes to every partition, and stops the broker. */
     private String fill(Target target, Progress progress, List<Measure> found) throws Exception {
         StartedBroker broker = StartedBroker.start(target, false);
         boolean ended = false;

@@ -21,10 +21,11 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * A share group reads one partition to its end. What it reads first does not count: its members join, and the broker warms up.
+ * Measures a share group that reads one partition to its end. The first records are not measured, so that members can
+ * join and the broker warms up.
  *
- * @param members that read at the same time
- * @param records that count; a quarter as many come before
+ * @param members the number of concurrent members
+ * @param records the number of measured records; a quarter as many are read as warm-up
  */
 record SharesWorkload(int members, int records) implements Workload {
 
@@ -99,7 +100,7 @@ record SharesWorkload(int members, int records) implements Workload {
         }
     }
 
-    /** Counts each record once, however often it comes, and looks at the broker where the count begins and ends. */
+    /** Counts distinct delivered records, and samples the broker's usage at the start and end of the measurement. */
     private final class Delivered {
 
         private final Target target;

@@ -13,8 +13,8 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
- * A member of the consumer protocol that only sends heartbeats at the broker's interval, and that can vanish. The Java consumer
- * cannot: it leaves its group on closing even if asked to remain, unless it is a static member.
+ * A consumer-protocol member that only sends heartbeats, and can disappear without leaving its group. The Java consumer
+ * cannot do that: unless it is a static member, it leaves on close even if asked to remain.
  */
 final class SilentMember extends Thread {
 
@@ -33,12 +33,12 @@ final class SilentMember extends Thread {
         this.topic = topic;
     }
 
-    /** How many partitions it holds and has reported to the broker. */
+    /** Returns the number of partitions that it has confirmed to the broker. */
     int held() {
         return held;
     }
 
-    /** Says nothing any more and closes its connection; returns when it is gone. */
+    /** Stops the heartbeats, closes the connection, and waits for the thread to end. */
     void vanish() throws InterruptedException {
         vanished = true;
         interrupt();
@@ -51,7 +51,7 @@ final class SilentMember extends Thread {
             socket.findCoordinator(groupId);
             report();
         } catch (InterruptedException end) {
-            // Vanished.
+            // vanish() interrupted the thread.
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
@@ -73,7 +73,7 @@ final class SilentMember extends Thread {
                 held = owned.stream().mapToInt(each -> each.partitions().size()).sum();
                 if (response.assignment() != null) {
                     owned = owned(response.assignment());
-                    continue; // it reports the new assignment at once
+                    continue; // confirm the new assignment at once
                 }
             }
             Thread.sleep(Math.max(100, response.heartbeatIntervalMs()));

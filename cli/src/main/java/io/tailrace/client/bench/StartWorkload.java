@@ -4,7 +4,7 @@ package io.tailrace.client.bench;
 import java.util.List;
 
 /**
- * From the start command to the first answer to ApiVersions: wall time, the process's CPU by then, and its memory. Only for targets that
+ * Measures wall time, CPU and memory from the start command to the first ApiVersions response. Only for targets that
  * name a {@link Target#startCommand}; the broker is stopped again.
  */
 record StartWorkload(String name) implements Workload {

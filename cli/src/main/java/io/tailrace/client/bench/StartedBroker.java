@@ -12,16 +12,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A broker that the bench has started with {@link Target#startCommand}. The command finds the environment variable {@code KEEP} set to 1 if
- * it is to start on the storage of the last start, and not set if on an empty one.
+ * A broker started with {@link Target#startCommand}. The environment variable {@code KEEP} is 1 if the command must
+ * reuse the previous storage, and unset for empty storage.
  */
 public final class StartedBroker implements AutoCloseable {
 
-    private static final long GIVE_UP_S = 180;
+    private static final long TIMEOUT_S = 180;
     /** ApiVersions v0: key 18, version 0, correlation id 1, client id null. */
     private static final byte[] API_VERSIONS = {0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, -1, -1};
 
-    /** Those that have not been ended. */
+    /** The brokers that have not been stopped yet. */
     private static final Set<StartedBroker> RUNNING = ConcurrentHashMap.newKeySet();
 
     private final Target target;
@@ -34,7 +34,7 @@ public final class StartedBroker implements AutoCloseable {
         this.pid = pid;
     }
 
-    /** Runs the command and returns when that has printed the pid. */
+    /** Runs the start command, and returns after it has printed the pid. */
     public static StartedBroker start(Target target, boolean keep) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
                         "sh", "-c", target.startCommand().orElseThrow())
@@ -61,12 +61,12 @@ public final class StartedBroker implements AutoCloseable {
         return ProcessStats.read(pid);
     }
 
-    /** Seconds since the command was run. */
+    /** Returns the seconds since the command was run. */
     double wallS() {
         return (System.nanoTime() - startNs) / 1e9;
     }
 
-    /** Blocks until it answers to ApiVersions. Fails if it ends before that. */
+    /** Blocks until the broker responds to ApiVersions. Throws if it exits first. */
     public void awaitAnswer() throws InterruptedException, IOException {
         String bootstrap = target.bootstrap();
         int colon = bootstrap.lastIndexOf(':');
@@ -76,8 +76,8 @@ public final class StartedBroker implements AutoCloseable {
             if (!isAlive()) {
                 throw new IOException(target.name() + " ended before it answered on " + bootstrap);
             }
-            if (wallS() > GIVE_UP_S) {
-                throw new IOException("nothing answers on " + bootstrap + " within " + GIVE_UP_S + " s");
+            if (wallS() > TIMEOUT_S) {
+                throw new IOException("nothing answers on " + bootstrap + " within " + TIMEOUT_S + " s");
             }
             Thread.sleep(5);
         }
@@ -95,7 +95,7 @@ public final class StartedBroker implements AutoCloseable {
         }
     }
 
-    /** Those that were started and not ended, as when the bench is interrupted. Blocks until they are gone. */
+    /** Kills all brokers that are still running, as after an interrupt, and waits for them to exit. */
     public static void killAll() {
         for (StartedBroker broker : RUNNING) {
             ProcessHandle.of(broker.pid).ifPresent(ProcessHandle::destroyForcibly);
@@ -103,13 +103,13 @@ public final class StartedBroker implements AutoCloseable {
         }
     }
 
-    /** As {@code kill -9}; blocks until the process is gone. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() throws InterruptedException {
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
         awaitGone();
     }
 
-    /** As {@code kill}; blocks until the process is gone, or this thread is interrupted. */
+    /** Sends SIGTERM and waits until the process exits or this thread is interrupted. */
     @Override
     public void close() {
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
@@ -125,7 +125,7 @@ public final class StartedBroker implements AutoCloseable {
     }
 
     private void awaitGone() throws InterruptedException {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(GIVE_UP_S);
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_S);
         while (isAlive()) {
             if (System.nanoTime() > deadlineNs) {
                 throw new IllegalStateException("process " + pid + " of " + target.name() + " does not stop");

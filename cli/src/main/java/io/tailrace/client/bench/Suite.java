@@ -9,11 +9,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The workloads by name, at a scale.
+ * Defines the workloads.
  *
- * <p>{@code flush.messages} is set where durability must be the same on both sides, and left alone where each broker's own default is the
- * point: in {@code stock}, {@code latency}, {@code scatter}, {@code transactions}, {@code shares} and {@code replicated} Tailrace syncs every
- * batch and Apache Kafka none.
+ * <p>{@code flush.messages} is set where durability must be the same on both sides, and left alone where each broker's
+ * own default is the point: in {@code stock}, {@code latency}, {@code scatter}, {@code transactions}, {@code shares}
+ * and {@code replicated} Tailrace syncs every batch and Apache Kafka none.
  */
 public final class Suite {
 
@@ -30,28 +30,28 @@ public final class Suite {
     private static final int REPLICAS = 3;
     private static final Map<String, String> NEVER_SYNC = Map.of("flush.messages", Long.toString(Long.MAX_VALUE));
     private static final Map<String, String> ALWAYS_SYNC = Map.of("flush.messages", "1");
-    /** Records that fill a batch of 64 KiB, so that the dealing of records keeps batches full. */
+    /** The number of records in a 64 KiB batch. Runs of this length per partition keep the batches full. */
     private static final int RUN_1K = 60;
 
     private static final int RUN_100 = 560;
 
-    /** What {@link BenchPage} shows. */
+    /** The workloads that {@link BenchPage} shows. */
     private static final List<String> PAGE =
             List.of("stock", "1k", "100b", "latency", "unsynced.latency", "scatter", "memory");
 
     private Suite() {}
 
-    /** Every workload's name, in the order of running. */
+    /** Returns the names of all workloads, in execution order. */
     public static Set<String> names() {
         return all(1).keySet();
     }
 
-    /** The workloads of the one page of figures, for {@link #of}. */
+    /** Returns the names of the workloads that {@link BenchPage} shows. */
     public static List<String> page() {
         return PAGE;
     }
 
-    /** @param names of workloads, or what comes before a dot in several: {@code groups} is all of {@code groups.…} */
+    /** @param names workload names or prefixes; {@code groups} selects every {@code groups.*} */
     static List<Workload> of(List<String> names, double scale) {
         Map<String, Supplier<Workload>> all = all(scale);
         List<Workload> chosen = new ArrayList<>();
@@ -71,10 +71,10 @@ public final class Suite {
     }
 
     /**
-     * Brings a broker's just-in-time compiler up to speed; its figures are thrown away. Batches are small, as a compiler counts calls and not
-     * bytes. Not scaled: it needs the same number of calls however short the run.
+     * Returns the workload that warms up a broker's JIT compiler; its results are discarded. It uses small batches,
+     * because the compiler counts calls, not bytes. For the same reason it is not scaled.
      *
-     * @param workloads that follow. If one of them replicates, the warm-up does too, with 100,000 batches
+     * @param workloads the workloads that follow. If one of them replicates, the warm-up does too, with 100,000 batches
      */
     static Workload warmUp(List<Workload> workloads) {
         if (workloads.stream().anyMatch(workload -> workload.nodes() > 1)) {

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A broker under measurement, or a cluster of them.
+ * A broker or cluster under test.
  *
- * @param name column heading
- * @param bootstrap {@code host:port}; of a cluster all of them, with commas
- * @param pids of all the brokers' processes on this machine, the first one's first; empty if unknown, and then nothing is said of their CPU and memory
- * @param startCommand shell command that starts it in the background and prints its pid as the last line, on empty storage unless
- *     {@code KEEP} is 1 in its environment; empty if it is not for us to start
+ * @param name the column heading
+ * @param bootstrap the {@code host:port} of each broker, separated by commas
+ * @param pids the local process ids, in the same order; if empty, CPU and memory are not measured
+ * @param startCommand a shell command that starts the broker in the background and prints its pid last. It uses empty
+ *     storage unless {@code KEEP} is 1. Empty if the bench cannot start the broker
  */
 public record Target(String name, String bootstrap, List<Long> pids, Optional<String> startCommand) {
 
@@ -19,17 +19,17 @@ public record Target(String name, String bootstrap, List<Long> pids, Optional<St
         pids = List.copyOf(pids);
     }
 
-    /** The first one's, if it is known. */
+    /** Returns the first broker's process id, if it is known. */
     public Optional<Long> pid() {
         return pids.stream().findFirst();
     }
 
-    /** How many brokers the bootstrap addresses name. */
+    /** Returns the number of bootstrap addresses. */
     public int nodes() {
         return bootstrap.split(",", -1).length;
     }
 
-    /** What its processes have used so far, all together, if they are known. */
+    /** Returns the combined usage of the processes, if they are known. */
     public Optional<ProcessStats> stats() {
         return pids.stream().map(ProcessStats::read).reduce(ProcessStats::plus);
     }

@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * CPU that the threads of a Linux process have used so far, in seconds, by what they are for: says where the time goes, which the sum does not.
+ * The CPU time of a Linux process, broken down by kind of thread.
  *
- * @param seconds by name; threads of one kind together, and all kinds that were not asked for as {@code other}
+ * @param seconds the CPU seconds by kind; unknown kinds are summed as {@code other}
  */
 public record ThreadTimes(Map<String, Double> seconds) {
 
-    /** Beginnings of thread names, of which Linux keeps 15 characters, and what such threads are called here. */
+    /** Maps thread name prefixes to kinds. Linux keeps only 15 characters of a name. */
     private static final Map<String, String> KINDS = Map.of(
             "vert.x-eventloo", "event_loops",
             "tailrace-log-", "log_shards",
@@ -33,7 +33,7 @@ public record ThreadTimes(Map<String, Double> seconds) {
     private static final String OTHER = "other";
     private static final double TICKS_PER_S = 100;
 
-    /** Fails if there is no such process. Threads that have ended are not counted. */
+    /** Reads the times of the live threads. Throws if there is no such process. */
     public static ThreadTimes read(long pid) {
         Map<String, Double> seconds = new TreeMap<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
@@ -51,7 +51,7 @@ public record ThreadTimes(Map<String, Double> seconds) {
         try {
             stat = Files.readString(task.resolve("stat"));
         } catch (IOException ended) {
-            return; // between the listing and the look
+            return; // the thread ended after it was listed
         }
         String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
@@ -67,7 +67,11 @@ public record ThreadTimes(Map<String, Double> seconds) {
                 .orElse(OTHER);
     }
 
-    /** What was used since an earlier look, as percent of one core. @param prefix of the measures' names */
+    /**
+     * Returns the usage since {@code before}, in percent of one core.
+     *
+     * @param prefix the prefix of the measures' names
+     */
     public List<Measure> since(ThreadTimes before, double tookS, String prefix) {
         Map<String, Double> used = new HashMap<>(seconds);
         before.seconds.forEach((kind, earlier) -> used.merge(kind, -earlier, Double::sum));

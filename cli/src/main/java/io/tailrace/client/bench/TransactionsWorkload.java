@@ -14,11 +14,11 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * Some producers that commit one small transaction after the other, each over some partitions.
+ * Measures concurrent producers that commit small transactions across several partitions.
  *
- * @param producers that work at the same time
- * @param transactions of all producers together; a quarter as many before, which do not count
- * @param records of a transaction, each to another partition
+ * @param producers the number of concurrent producers
+ * @param transactions the total number of measured transactions; a quarter as many run as warm-up
+ * @param records the records per transaction, each for a different partition
  */
 record TransactionsWorkload(int producers, int transactions, int records) implements Workload {
 

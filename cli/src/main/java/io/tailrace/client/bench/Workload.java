@@ -3,32 +3,32 @@ package io.tailrace.client.bench;
 
 import java.util.List;
 
-/** Something to do to a broker, the same for every broker. Leaves no topic behind. */
+/** A benchmark that runs identically on every broker. It deletes the topics that it creates. */
 interface Workload {
 
-    /** Stable and short; the first part of the names of its measures. */
+    /** Returns a short, stable name, which is part of the names of its measures. */
     String name();
 
-    /** Whether it starts the broker itself, and so wants none to be running. */
+    /** Returns true if the workload starts the broker itself, so none may be running. */
     default boolean startsBroker() {
         return false;
     }
 
-    /** Whether its figures are those of a broker that has been at work for a while. */
+    /** Returns true if the broker must be warmed up first. */
     default boolean wantsWarmBroker() {
         return !startsBroker();
     }
 
-    /** How many brokers it needs. */
+    /** Returns the number of brokers that the workload needs. */
     default int nodes() {
         return 1;
     }
 
-    /** Whether a broker has what this is about. */
+    /** Returns true if the broker supports the feature under test. */
     default boolean canRunOn(Target target) throws Exception {
         return true;
     }
 
-    /** Runs once and returns what was measured, in an order that is the same every time. Blocks. */
+    /** Runs once, blocking, and returns the measures in a stable order. */
     List<Measure> run(Target target, Progress progress) throws Exception;
 }

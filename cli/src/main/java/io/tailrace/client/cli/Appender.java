@@ -26,7 +26,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** Writes records to a topic, each once and in order: a batch of a partition follows when the one before it is acknowledged by all replicas in sync. */
+/**
+ * An idempotent producer for one topic. Each partition has one batch in flight, with acks=all, so records are written
+ * once and in order.
+ */
 final class Appender {
 
     private static final int BATCH_BYTES = 512 << 10;
@@ -39,9 +42,9 @@ final class Appender {
     private final InitProducerIdResponseData identity;
     private final Map<Integer, Integer> sequences = new HashMap<>();
     private final Map<Integer, List<SimpleRecord>> batches = new TreeMap<>();
-    private int mostRecords = Integer.MAX_VALUE;
+    private int maxBatchRecords = Integer.MAX_VALUE;
     private int bytes;
-    private int common;
+    private int keylessPartition;
     private long written;
     private @Nullable CommandException rejected;
 
@@ -49,7 +52,7 @@ final class Appender {
         this.cluster = cluster;
         this.topic = topic.name();
         this.partitions = topic.partitions().size();
-        this.common = any(topic);
+        this.keylessPartition = any(topic);
         this.identity = Retry.with(() -> {
             InitProducerIdResponseData answer = cluster.any(
                     new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(Integer.MAX_VALUE),
@@ -59,12 +62,12 @@ final class Appender {
         });
     }
 
-    /** Takes a record for the partition of its key, as Kafka's clients choose it, or for any. Sends if there is enough. */
+    /** Buffers a record, and sends the buffer when it is full. A key selects the partition as in Kafka's clients. */
     void add(SimpleRecord record) {
         add(
                 record,
                 record.key() == null
-                        ? common
+                        ? keylessPartition
                         : Utils.toPositive(Utils.murmur2(Utils.toArray(record.key()))) % partitions);
     }
 
@@ -86,7 +89,7 @@ final class Appender {
                 + (record.value() == null ? 0 : record.value().remaining());
     }
 
-    /** Returns when all that was added is acknowledged. */
+    /** Sends all buffered records and waits for their acknowledgement. */
     void send() {
         while (!batches.isEmpty()) {
             Retry.with(() -> {
@@ -100,7 +103,7 @@ final class Appender {
         bytes = 0;
     }
 
-    /** A partition for records without a key: one that has a leader, if there is one. */
+    /** Picks a random partition for records without a key, preferring one with a leader. */
     private static int any(MetadataResponseTopic topic) {
         List<Integer> led = topic.partitions().stream()
                 .filter(partition -> partition.leaderId() >= 0)
@@ -113,15 +116,15 @@ final class Appender {
         return written;
     }
 
-    /** Sends what is not acknowledged; fails with a reason that may pass if something is left. */
+    /** Sends the next batch of each partition once. Throws the first failure, which may be retriable. */
     private void attempt() {
         Map<Integer, List<Integer>> leaders = new TreeMap<>();
-        List<CommandException> troubles = new ArrayList<>();
+        List<CommandException> failures = new ArrayList<>();
         MetadataResponseTopic now = Topics.known(cluster, topic);
-        common = any(now);
+        keylessPartition = any(now);
         for (MetadataResponsePartition partition : now.partitions()) {
             if (batches.containsKey(partition.partitionIndex())) {
-                collect(troubles, () -> {
+                collect(failures, () -> {
                     CommandException.check(
                             topic + ", partition " + partition.partitionIndex(), partition.errorCode(), null);
                     leaders.computeIfAbsent(partition.leaderId(), first -> new ArrayList<>())
@@ -136,22 +139,22 @@ final class Appender {
             ProduceRequestData request =
                     new ProduceRequestData().setAcks(ACKS_ALL).setTimeoutMs(TIMEOUT_MS);
             request.topicData().add(data);
-            collect(troubles, () -> cluster.node(leader, request, new ProduceResponseData())
+            collect(failures, () -> cluster.node(leader, request, new ProduceResponseData())
                     .responses()
                     .forEach(answer -> answer.partitionResponses()
-                            .forEach(partition -> collect(troubles, () -> take(partition)))));
+                            .forEach(partition -> collect(failures, () -> onResponse(partition)))));
         });
-        if (!troubles.isEmpty()) {
-            throw troubles.get(0);
+        if (!failures.isEmpty()) {
+            throw failures.get(0);
         }
     }
 
-    /** One partition that fails does not keep records from the others. */
-    private static void collect(List<CommandException> troubles, Runnable work) {
+    /** Collects a failure, so that one partition does not block the others. */
+    private static void collect(List<CommandException> failures, Runnable work) {
         try {
             work.run();
-        } catch (CommandException trouble) {
-            troubles.add(trouble);
+        } catch (CommandException error) {
+            failures.add(error);
         }
     }
 
@@ -164,13 +167,13 @@ final class Appender {
                 next(partition).toArray(new SimpleRecord[0]));
     }
 
-    /** What is sent at once; the same until it is answered. */
+    /** Returns the partition's next batch, which stays the same until it is acknowledged or split. */
     private List<SimpleRecord> next(int partition) {
         List<SimpleRecord> waiting = batches.getOrDefault(partition, List.of());
-        return waiting.subList(0, Math.min(waiting.size(), mostRecords));
+        return waiting.subList(0, Math.min(waiting.size(), maxBatchRecords));
     }
 
-    private void take(PartitionProduceResponse answer) {
+    private void onResponse(PartitionProduceResponse answer) {
         int partition = answer.index();
         List<SimpleRecord> sent = next(partition);
         int count = sent.size();
@@ -187,24 +190,24 @@ final class Appender {
                     reject(
                             partition,
                             new CommandException("a record of " + size + " bytes is larger than topic " + topic
-                                    + " takes; to allow it: tailrace topics alter " + topic
+                                    + " accepts; to allow it: tailrace topics alter " + topic
                                     + " --config max.message.bytes=" + 2 * size));
                 } else {
-                    mostRecords = count / 2;
+                    maxBatchRecords = count / 2;
                 }
             }
             default -> {
-                CommandException trouble =
+                CommandException error =
                         CommandException.refused("topic " + topic, answer.errorCode(), answer.errorMessage());
-                if (trouble.isPassing()) {
-                    throw trouble;
+                if (error.isPassing()) {
+                    throw error;
                 }
-                reject(partition, trouble);
+                reject(partition, error);
             }
         }
     }
 
-    /** Sends nothing more to the partition; {@link #send} fails when the others have their records. */
+    /** Drops the partition's records. {@link #send} throws after the other partitions are written. */
     private void reject(int partition, CommandException reason) {
         batches.remove(partition);
         rejected = rejected == null ? reason : rejected;

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tailrace bench}: the same load on two brokers in turn, medians and ratios. */
+/** {@code tailrace bench}: runs the same load alternately on two brokers, and reports medians and ratios. */
 @Command(
         name = "bench",
         mixinStandardHelpOptions = true,
@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Compares this Tailrace with Apache Kafka on this machine, or measures brokers that run already.",
             "",
-            "Without --self and --against it measures the broker at " + BenchCommand.USUAL
+            "Without --self and --against it measures the broker at " + BenchCommand.DEFAULT_ADDRESS
                     + ". If there is none, or with --peer, it starts"
                     + " both, on free ports and empty disks, and removes them at the end.",
             "Brokers and load run on separate cores. Brokers run in the order A B B A, so that background noise affects"
@@ -48,14 +48,14 @@ import picocli.CommandLine.Spec;
         })
 public final class BenchCommand implements Callable<Integer> {
 
-    static final String USUAL = "localhost:9092";
+    static final String DEFAULT_ADDRESS = "localhost:9092";
     private static final String KAFKA = "kafka";
 
-    /** A broker that the user names gets one warm-up, and all its rounds count. */
-    private static final int WARM_UPS_OF_OTHERS = 1;
+    /** A broker that is already running gets one warm-up round, and no round is discarded. */
+    private static final int WARM_UPS_IF_RUNNING = 1;
 
     private static final int WARM_UPS = 5;
-    private static final int DISTURBED = 5;
+    private static final int MAX_OTHER_CPU_PERCENT = 5;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -85,7 +85,7 @@ public final class BenchCommand implements Callable<Integer> {
     @Option(
             names = "--self",
             paramLabel = "HOST:PORT",
-            description = "a broker that runs already (default: " + USUAL + ", if there is one); a cluster's"
+            description = "a broker that runs already (default: " + DEFAULT_ADDRESS + ", if there is one); a cluster's"
                     + " addresses, with commas, for the workloads 'replicated'")
     private @Nullable String self;
 
@@ -136,14 +136,14 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--warm",
             paramLabel = "N",
             description = "rounds to warm up, until one costs as much as the last, but at most so many (default: "
-                    + WARM_UPS + "; " + WARM_UPS_OF_OTHERS + " on brokers that run already)")
+                    + WARM_UPS + "; " + WARM_UPS_IF_RUNNING + " on brokers that run already)")
     private @Nullable Integer warmUps;
 
     @Option(
             names = "--disturbed",
             paramLabel = "PERCENT",
             description = "a round does not count if others used more of the machine's CPU meanwhile (default: "
-                    + DISTURBED + "; 100 on brokers that run already)")
+                    + MAX_OTHER_CPU_PERCENT + "; 100 on brokers that run already)")
     private @Nullable Double disturbed;
 
     @Option(
@@ -200,15 +200,15 @@ public final class BenchCommand implements Callable<Integer> {
         return peer != null || dir != null || !cores.isEmpty();
     }
 
-    /** Whether the broker that a plain command is about is there. */
+    /** Returns true if a broker listens on the default address. */
     private static boolean runsHere() {
-        String[] address = USUAL.split(":");
+        String[] address = DEFAULT_ADDRESS.split(":");
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(address[0], Integer.parseInt(address[1])), 1_000);
         } catch (IOException none) {
             return false;
         }
-        System.err.println("measures the broker at " + BenchCommand.USUAL + "; with --peer " + KAFKA
+        System.err.println("measures the broker at " + BenchCommand.DEFAULT_ADDRESS + "; with --peer " + KAFKA
                 + " this starts two brokers of its own");
         return true;
     }
@@ -217,7 +217,7 @@ public final class BenchCommand implements Callable<Integer> {
         Path parent = dir != null
                 ? dir
                 : Path.of(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir"));
-        Bench.Plan plan = plan(Suite.page(), WARM_UPS, DISTURBED);
+        Bench.Plan plan = plan(Suite.page(), WARM_UPS, MAX_OTHER_CPU_PERCENT);
         OwnBrokers.Choice choice = new OwnBrokers.Choice(KAFKA.equals(peer) ? null : peer, CoreSplit.of(cores), parent);
         try (OwnBrokers brokers = OwnBrokers.prepare(choice, System.err)) {
             Bench.Result result = run(brokers.startable(), brokers, plan, brokers.facts());
@@ -232,12 +232,12 @@ public final class BenchCommand implements Callable<Integer> {
                     "--peer is for brokers that the bench starts, without --self and --against");
         }
         List<Target> targets = new ArrayList<>();
-        String ours = self == null ? USUAL : self;
+        String ours = self == null ? DEFAULT_ADDRESS : self;
         targets.add(new Target("Tailrace", ours, pids, Optional.ofNullable(startCommand)));
         if (against != null) {
             targets.add(new Target(against, against, againstPids, Optional.ofNullable(againstStartCommand)));
         }
-        Bench.Plan plan = plan(List.copyOf(Suite.names()), WARM_UPS_OF_OTHERS, 100);
+        Bench.Plan plan = plan(List.copyOf(Suite.names()), WARM_UPS_IF_RUNNING, 100);
         Bench.Result result = run(targets, () -> targets, plan, Map.of());
         if (json) {
             System.out.println(Report.json(result.comparison()).encodePrettily());
@@ -255,7 +255,7 @@ public final class BenchCommand implements Callable<Integer> {
                 scale);
     }
 
-    /** Rewrites the page after each workload, if there is a file for it. */
+    /** Runs the bench. With {@code --report}, it rewrites that file after each workload. */
     private Bench.Result run(List<Target> targets, Bench.Running running, Bench.Plan plan, Map<String, String> machine)
             throws Exception {
         Path file = report;

@@ -70,7 +70,7 @@ public record CommandLine(
             "completion",
             "demo");
 
-    /** Returns the verbs of a subject, which may also have its name from other tools. */
+    /** Returns the verbs of a subject. It also accepts the subject's name in other tools. */
     private static List<Verb> verbs(String subject) {
         return switch (subject) {
             case "topics", "topic" ->
@@ -113,12 +113,12 @@ public record CommandLine(
             return run(namesFile ? ArgumentFiles.expand(words) : words);
         } catch (MisuseException | IllegalArgumentException misuse) {
             return OptionalInt.of(fail(MISUSED, misuse.getMessage() + hint(typed)));
-        } catch (CommandException | KafkaException trouble) {
-            return OptionalInt.of(fail(FAILED, said(trouble)));
+        } catch (CommandException | KafkaException error) {
+            return OptionalInt.of(fail(FAILED, messageOf(error)));
         } catch (UncheckedIOException failure) {
-            return OptionalInt.of(fail(FAILED, said(Objects.requireNonNullElse(failure.getCause(), failure))));
+            return OptionalInt.of(fail(FAILED, messageOf(Objects.requireNonNullElse(failure.getCause(), failure))));
         } catch (Exception failure) {
-            return OptionalInt.of(fail(FAILED, said(failure)));
+            return OptionalInt.of(fail(FAILED, messageOf(failure)));
         } finally {
             out.flush();
         }
@@ -190,7 +190,7 @@ public record CommandLine(
         return completed;
     }
 
-    /** A command from elsewhere may have verbs here that its second word names. */
+    /** Returns the verbs that this parser handles. A picocli command has some only if its second word names one. */
     private List<Verb> ours(List<String> words) {
         List<Verb> verbs = verbs(words.get(0));
         boolean isNamed = words.size() > 1
@@ -265,7 +265,7 @@ public record CommandLine(
         return " (see tailrace help" + subject.map(name -> " " + name).orElse("") + ")";
     }
 
-    private static String said(Throwable failure) {
+    private static String messageOf(Throwable failure) {
         return failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
     }
 
@@ -276,7 +276,7 @@ public record CommandLine(
         return code;
     }
 
-    /** Whether the launcher found one at the other end, and colours are welcome. */
+    /** Returns true if the launcher detected a terminal and {@code NO_COLOR} is not set. */
     private static boolean isTerminal() {
         return Boolean.getBoolean("tailrace.terminal") && System.getenv("NO_COLOR") == null;
     }

@@ -6,7 +6,7 @@ import io.tailrace.client.cli.words.TypedCommand;
 import io.tailrace.client.cli.words.Verb;
 import java.util.List;
 
-/** {@code tailrace completion}. */
+/** {@code tailrace completion}: prints a shell completion script. */
 final class CompletionCommand {
 
     private CompletionCommand() {}

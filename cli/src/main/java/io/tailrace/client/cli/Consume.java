@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** {@code tailrace consume}: prints records as they come. */
+/** {@code tailrace consume}: prints records as they arrive. */
 final class Consume {
 
     private static final long PAUSE_NS = 300_000_000;
@@ -63,11 +63,11 @@ final class Consume {
                 read(call, cluster, printer);
                 return 0;
             }
-            // A member would have brokers create the topic, also one with a mistake in its name.
+            // Joining would auto-create the topic, even if its name is mistyped.
             if (partitions(call, cluster).isEmpty()) {
                 awaitTopic(call, cluster, printer);
             }
-            sayWhatGroupsDecide(call);
+            warnAboutIgnoredOptions(call);
             cluster.mechanism().ifPresent(mechanism -> properties.put("sasl.mechanism", mechanism));
         }
         if (printer.isOpen()) {
@@ -94,7 +94,7 @@ final class Consume {
     private static void read(TypedCommand call, Cluster cluster, RecordPrinter printer) {
         String from = call.value("--from").orElse("earliest");
         boolean toEnd = call.has("--end");
-        Offsets.isLatest(from); // a mistake in it is reported now, not when there is a topic
+        Offsets.isLatest(from); // validates --from now, before waiting for the topic
         while (printer.isOpen()) {
             if (partitions(call, cluster).isEmpty()) {
                 if (toEnd) {
@@ -104,7 +104,7 @@ final class Consume {
                     return;
                 }
                 awaitTopic(call, cluster, printer);
-                // All that is in a new topic is new.
+                // All records of a new topic count as new.
                 from = Offsets.isNumber(from) ? from : "earliest";
             }
             print(call, new TopicReader(cluster, () -> partitions(call, cluster), from, toEnd), printer);
@@ -114,7 +114,7 @@ final class Consume {
         }
     }
 
-    /** Those to read; none if there is no such topic. */
+    /** Returns the partitions to read, or an empty list if the topic does not exist. */
     private static List<TopicPartition> partitions(TypedCommand call, Cluster cluster) {
         String topic = call.word(0);
         return Topics.exists(cluster, topic)
@@ -126,7 +126,7 @@ final class Consume {
                 : List.of();
     }
 
-    /** Returns when there is the topic, or when no record is wanted any more. */
+    /** Waits until the topic exists or the output is closed. */
     private static void awaitTopic(TypedCommand call, Cluster cluster, RecordPrinter printer) {
         String topic = call.word(0);
         String similar = Topics.similar(cluster, topic);
@@ -135,37 +135,37 @@ final class Consume {
                         + " Waiting until it is created.");
         Outage outage = new Outage();
         outage.answered();
-        boolean isThere = false;
-        while (!isThere && printer.isOpen()) {
+        boolean exists = false;
+        while (!exists && printer.isOpen()) {
             LockSupport.parkNanos(PAUSE_NS);
             printer.flush();
             try {
-                isThere = Topics.exists(cluster, topic);
+                exists = Topics.exists(cluster, topic);
                 outage.answered();
-            } catch (CommandException trouble) {
-                outage.pause(trouble);
+            } catch (CommandException error) {
+                outage.pause(error);
             }
         }
     }
 
-    private static void sayWhatGroupsDecide(TypedCommand call) {
+    private static void warnAboutIgnoredOptions(TypedCommand call) {
         List<String> unused =
                 Stream.of("--from", "--partition", "--end").filter(call::has).toList();
         if (!unused.isEmpty()) {
             call.err()
-                    .println("A group goes on where it stopped, with those that come: " + String.join(", ", unused)
-                            + " is not used. tailrace groups reset has it go on elsewhere.");
+                    .println("A group continues from its committed offsets: " + String.join(", ", unused)
+                            + " is ignored. To move the offsets, use tailrace groups reset.");
         }
     }
 
     private static void print(TypedCommand call, TopicReader reader, RecordPrinter printer) {
         String reported = "";
         while (printer.isOpen()) {
-            List<ConsumerRecord<byte[], byte[]>> portion = reader.read();
-            if (portion == null) {
+            List<ConsumerRecord<byte[], byte[]>> records = reader.read();
+            if (records == null) {
                 return;
             }
-            for (Iterator<ConsumerRecord<byte[], byte[]>> each = portion.iterator();
+            for (Iterator<ConsumerRecord<byte[], byte[]>> each = records.iterator();
                     each.hasNext() && printer.isOpen(); ) {
                 printer.print(each.next());
             }

@@ -16,14 +16,17 @@ import java.util.Random;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** {@code tailrace demo}: sample data that keeps coming, so that the console of a new node has something to show. */
+/**
+ * {@code tailrace demo}: writes a continuous stream of sample data, so that the console of a new node has something to
+ * show.
+ */
 final class Demo {
 
     private static final List<String> TOPICS =
             List.of(DemoRecords.ORDERS, DemoRecords.PAGE_VIEWS, DemoRecords.SENSORS, DemoRecords.LOGS);
     private static final Duration BETWEEN_RECORDS = Duration.ofMillis(25);
 
-    /** Slower than page views come. */
+    /** Long enough for this group to fall behind the page views. */
     private static final Duration SLOW_WORK = Duration.ofMillis(100);
 
     private Demo() {}
@@ -76,7 +79,7 @@ final class Demo {
                             .select()
                             .first(count)
                             .map(tick -> data.next()));
-            // The first to end is the producer, or whatever has failed.
+            // Ends when the producer finishes or any of the three fails.
             Uni.combine()
                     .any()
                     .of(written.replaceWithVoid(), billing, reports)

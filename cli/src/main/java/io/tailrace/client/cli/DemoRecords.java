@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Invented records of a small shop, as they come in live: half are page views. */
+/** Generates the live records of a fictional shop. Half of them are page views. */
 final class DemoRecords {
 
     static final String ORDERS = "demo-orders";
@@ -105,7 +105,7 @@ final class DemoRecords {
         return names.get(random.nextInt(names.size()));
     }
 
-    /** @param fields names, each before its value */
+    /** @param fields alternating names and values */
     private static ProducerRecord<String, String> json(String topic, String key, Object... fields) {
         Map<String, Object> object = new LinkedHashMap<>();
         for (int i = 0; i < fields.length; i += 2) {

@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteReque
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** {@code tailrace groups reset} and the others that change something. */
+/** The {@code tailrace groups} commands that change a group: reset, delete and delete-offsets. */
 final class GroupChanges {
 
     private GroupChanges() {}
@@ -89,7 +89,7 @@ final class GroupChanges {
         }
     }
 
-    /** @param metadata of the offsets that have some */
+    /** @param metadata the offset metadata of the partitions that have any */
     static void commit(
             Cluster cluster,
             int node,
@@ -111,14 +111,14 @@ final class GroupChanges {
                 .forEach(partition -> {
                     if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()
                             || partition.errorCode() == Errors.STALE_MEMBER_EPOCH.code()) {
-                        throw new CommandException(
-                                "group " + group + " has members, which would go on where they are; stop them first");
+                        throw new CommandException("group " + group
+                                + " has active members, which would ignore the new offsets; stop them first");
                     }
                     CommandException.check("group " + group, partition.errorCode(), null);
                 }));
     }
 
-    /** What {@code TOPIC} or {@code TOPIC:N} means. */
+    /** Resolves arguments of the form {@code TOPIC} or {@code TOPIC:N} to partitions. */
     static List<TopicPartition> partitions(Cluster cluster, List<String> written) {
         List<TopicPartition> partitions = new ArrayList<>();
         for (String one : written) {
@@ -148,8 +148,8 @@ final class GroupChanges {
                 try {
                     delete(cluster, group);
                     CommandOutput.say(call, "deleted group " + group);
-                } catch (CommandException trouble) {
-                    first = first == null ? trouble : first;
+                } catch (CommandException error) {
+                    first = first == null ? error : first;
                 }
             }
             if (first != null) {

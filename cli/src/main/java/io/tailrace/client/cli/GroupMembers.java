@@ -20,11 +20,11 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 /**
  * The members of a group.
  *
- * @param owners client and host by partition
+ * @param owners the client id and host of each partition's owner
  */
 record GroupMembers(String name, String state, int members, Map<TopicPartition, String> owners) {
 
-    /** Of groups that {@code node} coordinates: those of the newer protocol (KIP-848) are asked for in another way. */
+    /** Describes groups that {@code node} coordinates. Each group protocol has its own describe request. */
     static List<GroupMembers> of(Cluster cluster, int node, List<ListedGroup> groups) {
         List<String> newer = new ArrayList<>();
         List<String> classic = new ArrayList<>();
@@ -76,7 +76,7 @@ record GroupMembers(String name, String state, int members, Map<TopicPartition, 
 
     private static List<TopicPartition> assigned(byte[] assignment) {
         if (assignment.length < Short.BYTES) {
-            return List.of(); // not yet
+            return List.of(); // the member has no assignment yet
         }
         ByteBuffer bytes = ByteBuffer.wrap(assignment);
         short version = (short) Math.min(bytes.getShort(), ConsumerProtocolAssignment.HIGHEST_SUPPORTED_VERSION);

@@ -106,7 +106,7 @@ final class Groups {
         return end == null ? 0 : Math.max(0, end - committed);
     }
 
-    /** Groups of all kinds that this node coordinates. */
+    /** Lists the groups of all types that this node coordinates. */
     static List<ListedGroup> all(Cluster cluster, int node) {
         return Retry.with(() -> {
             ListGroupsResponseData groups =
@@ -125,7 +125,7 @@ final class Groups {
                 .toList();
     }
 
-    /** Where these groups go on, by partition. Their coordinator is {@code node}. */
+    /** Returns the committed offsets of groups that {@code node} coordinates. */
     static Map<String, Map<TopicPartition, Long>> committed(Cluster cluster, int node, List<String> groups) {
         if (groups.isEmpty()) {
             return Map.of();
@@ -155,7 +155,7 @@ final class Groups {
                 .anyMatch(group -> group.groupId().equals(name) && ShareGroups.isOne(group));
     }
 
-    /** A group that there is. */
+    /** Describes a group, or throws if it does not exist. */
     static GroupMembers known(Cluster cluster, String name) {
         int node = cluster.coordinator(name);
         return GroupMembers.of(cluster, node, List.of(found(cluster, node, name)))
@@ -169,7 +169,7 @@ final class Groups {
                 .orElseThrow(() -> missing(cluster, name));
     }
 
-    /** Why nothing can be done to the offsets of this group. */
+    /** Returns the error for a group that does not exist, or is a share group. */
     static CommandException missing(Cluster cluster, String name) {
         List<String> names = new ArrayList<>();
         cluster.nodes().forEach(node -> listed(cluster, node).forEach(group -> names.add(group.groupId())));

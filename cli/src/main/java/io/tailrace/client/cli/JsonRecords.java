@@ -26,12 +26,12 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records from JSON, as {@code consume --json} prints them and the gateway takes them, without their place. The layout is free: one object a
- * line, objects over several lines, or all in an array.
+ * Reads records in the JSON form of {@code consume --json} and the gateway. It accepts one object per line, objects
+ * that span lines, or an array of objects.
  */
 final class JsonRecords {
 
-    /** The fields of a record. Its place, its time and the decoded form of its bytes are ignored. */
+    /** The accepted fields. Only the key, the value and the headers are used. */
     private static final Set<String> FIELDS =
             Set.of("topic", "partition", "offset", "time", "timestamp", "key", "value", "headers", "decoded");
 
@@ -40,8 +40,8 @@ final class JsonRecords {
     private final Header[] headers;
 
     /**
-     * @param key of records without one
-     * @param headers that all records get
+     * @param key the key for records without one
+     * @param headers headers to add to every record
      */
     JsonRecords(InputStream in, byte @Nullable [] key, Header... headers) throws IOException {
         this.parser = new JsonFactory().createParser(Utf8Input.of(in));
@@ -50,9 +50,9 @@ final class JsonRecords {
     }
 
     /**
-     * The next record; null after the last one.
+     * Returns the next record, or null at the end.
      *
-     * @throws IllegalArgumentException if the next object is no record, with its line and the reason
+     * @throws IllegalArgumentException if the next object is not a record; the message has the line and the reason
      */
     @Nullable
     SimpleRecord next() throws IOException {
@@ -69,7 +69,7 @@ final class JsonRecords {
                 return null;
             }
             if (token != JsonToken.START_OBJECT) {
-                throw new IllegalArgumentException(notOne(line, "it begins with " + parser.getText()));
+                throw new IllegalArgumentException(notAnObject(line, "it begins with " + parser.getText()));
             }
             return record(new JsonObject(JacksonCodec.parseObject(parser)), line);
         } catch (JsonProcessingException invalid) {
@@ -77,21 +77,21 @@ final class JsonRecords {
                     invalid.getLocation() == null ? line : invalid.getLocation().getLineNr();
             String reason = invalid.getOriginalMessage();
             throw new IllegalArgumentException(
-                    notOne(at, reason.startsWith("Invalid UTF-8") ? reason + "; save the text as UTF-8" : reason),
+                    notAnObject(at, reason.startsWith("Invalid UTF-8") ? reason + "; save the text as UTF-8" : reason),
                     invalid);
         }
     }
 
-    private static String notOne(int line, String reason) {
-        return "line " + line + " is no object such as {\"key\":\"a\",\"value\":\"b\"}: " + reason;
+    private static String notAnObject(int line, String reason) {
+        return "line " + line + " is not an object such as {\"key\":\"a\",\"value\":\"b\"}: " + reason;
     }
 
     private SimpleRecord record(JsonObject object, int line) {
         for (String field : object.fieldNames()) {
-            // Else the object itself would be meant for the value, and lost.
+            // The user probably meant the whole object as the value, which would be lost silently.
             if (!FIELDS.contains(field)) {
-                throw new IllegalArgumentException("line " + line + " is no record: \"" + field
-                        + "\" is no field of one (to write lines as they are, leave out --json)"
+                throw new IllegalArgumentException("line " + line + " is not a record: \"" + field
+                        + "\" is not a record field (to write lines as they are, leave out --json)"
                         + DidYouMean.question(field, FIELDS));
             }
         }
@@ -136,7 +136,7 @@ final class JsonRecords {
                     return Base64.getDecoder().decode(base64);
                 } catch (IllegalArgumentException invalid) {
                     throw new IllegalArgumentException(
-                            "\"" + name + "\" is no base64: " + invalid.getMessage(), invalid);
+                            "\"" + name + "\" is not valid base64: " + invalid.getMessage(), invalid);
                 }
             }
             if (object.containsKey("json")) {

@@ -23,7 +23,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Where in partitions the record of a moment is, asked of their leaders. */
+/** Looks up offsets by time or position at the partitions' leaders. */
 final class Offsets {
 
     private static final byte READ_UNCOMMITTED = 0;
@@ -32,7 +32,10 @@ final class Offsets {
 
     private Offsets() {}
 
-    /** By partition, without those that have no leader or are gone. After the last record, if there is none of that moment or later. */
+    /**
+     * Returns each partition's offset at a time, or its end offset if it has no such record. Omits partitions that are
+     * deleted or have no leader.
+     */
     static Map<TopicPartition, Long> at(Cluster cluster, Collection<TopicPartition> partitions, long moment) {
         if (partitions.isEmpty()) {
             return Map.of();
@@ -50,10 +53,10 @@ final class Offsets {
     }
 
     /**
-     * Resolves the user's text: an offset (42), a distance from the current position (-100, +100), or a time. The result lies
-     * between the first and the last record.
+     * Resolves the user's text: an offset (42), a distance from the current position (-100, +100), or a time. The
+     * result lies between the first and the last record.
      *
-     * @param from where they are; the end, for a partition that is missing
+     * @param from the current positions; a missing one defaults to the end offset
      */
     static Map<TopicPartition, Long> named(
             Cluster cluster, Collection<TopicPartition> partitions, String written, Map<TopicPartition, Long> from) {
@@ -76,7 +79,7 @@ final class Offsets {
         return named;
     }
 
-    /** Whether it is an offset, or a number of records, and no moment. */
+    /** Returns true if the text is an offset or a record count, not a time. */
     static boolean isNumber(String written) {
         return written.matches("[+-]?\\d{1,11}");
     }
@@ -85,7 +88,7 @@ final class Offsets {
         return !isNumber(written) && Moment.parse(written) == Moment.LATEST;
     }
 
-    /** Where records end that are not part of an open transaction. */
+    /** Returns the last stable offsets. */
     static Map<TopicPartition, Long> committedEnds(Cluster cluster, Collection<TopicPartition> partitions) {
         return Retry.with(() -> ask(cluster, partitions, Moment.LATEST, READ_COMMITTED, Offsets::fail));
     }
@@ -95,16 +98,16 @@ final class Offsets {
         try {
             return Retry.with(ELECTION_MS, () -> ask(cluster, partitions, moment, READ_UNCOMMITTED, Offsets::fail));
         } catch (CommandException lasting) {
-            return ask(cluster, partitions, moment, READ_UNCOMMITTED, trouble -> {
-                if (!trouble.isPassing()) {
-                    throw trouble;
+            return ask(cluster, partitions, moment, READ_UNCOMMITTED, error -> {
+                if (!error.isPassing()) {
+                    throw error;
                 }
             });
         }
     }
 
-    private static void fail(CommandException trouble) {
-        throw trouble;
+    private static void fail(CommandException error) {
+        throw error;
     }
 
     private static Map<TopicPartition, Long> ask(
@@ -155,7 +158,7 @@ final class Offsets {
         }
     }
 
-    /** Such as {@code orders: partitions 1, 4 have no leader}. */
+    /** Returns a message such as {@code orders: partitions 1, 4 have no leader}. */
     static String withoutLeader(Collection<TopicPartition> partitions) {
         List<String> topics = new ArrayList<>();
         byTopic(partitions)
@@ -166,7 +169,7 @@ final class Offsets {
         return String.join("; ", topics);
     }
 
-    /** Partitions by the node that leads them. */
+    /** Groups partitions by their leader, and omits those without one. */
     static Map<Integer, List<TopicPartition>> leaders(Cluster cluster, Collection<TopicPartition> partitions) {
         Set<String> topics = new HashSet<>();
         partitions.forEach(partition -> topics.add(partition.topic()));
@@ -187,7 +190,7 @@ final class Offsets {
         return leaders;
     }
 
-    /** Numbers of partitions by topic. */
+    /** Groups partition numbers by topic. */
     static Map<String, List<Integer>> byTopic(Collection<TopicPartition> partitions) {
         Map<String, List<Integer>> topics = new TreeMap<>();
         partitions.forEach(partition -> topics.computeIfAbsent(partition.topic(), first -> new ArrayList<>())

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** How long a command that reads continuously waits for a broker that answered before. */
+/** Lets a long-running command wait for a cluster that was reachable before. */
 final class Outage {
 
-    private static final long LONGEST_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private long lastAnswerNs = Long.MIN_VALUE;
@@ -18,11 +18,11 @@ final class Outage {
         lastAnswerNs = System.nanoTime();
     }
 
-    /** Returns after a pause if a retry may succeed; throws {@code trouble} if not, or if no broker has answered for too long. */
-    void pause(CommandException trouble) {
-        boolean mayPass = trouble.isPassing() || trouble.getCause() instanceof IOException;
-        if (!mayPass || lastAnswerNs == Long.MIN_VALUE || System.nanoTime() - lastAnswerNs > LONGEST_NS) {
-            throw trouble;
+    /** Returns after a pause if a retry may succeed; throws {@code error} if not, or if no broker has answered for too long. */
+    void pause(CommandException error) {
+        boolean isRetriable = error.isPassing() || error.getCause() instanceof IOException;
+        if (!isRetriable || lastAnswerNs == Long.MIN_VALUE || System.nanoTime() - lastAnswerNs > TIMEOUT_NS) {
+            throw error;
         }
         LockSupport.parkNanos(PAUSE_NS);
     }

@@ -11,7 +11,7 @@ import java.util.Optional;
 /** Reads a password from the terminal, without echo. */
 final class PasswordPrompt {
 
-    /** Restores the echo after Ctrl-C too. */
+    /** A shell script that reads the password. It restores the echo even after Ctrl-C. */
     private static final String FROM_TERMINAL =
             """
             exec < /dev/tty || exit 1

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code tailrace produce}: each line becomes a record. */
 final class Produce {
 
-    /** Brokers that make topics by themselves have them within that time. */
+    /** How long to wait for a broker to auto-create the topic. */
     private static final long CREATION_MS = 3_000;
 
     private final TypedCommand call;
@@ -41,7 +41,7 @@ final class Produce {
     private @Nullable Appender appender;
     private long count;
 
-    /** Lines without the separator that was named. */
+    /** The number of lines without the key separator. */
     private long keyless;
 
     private Produce(TypedCommand call) {
@@ -51,7 +51,7 @@ final class Produce {
                 .map(Escapes::read)
                 .filter(bytes -> bytes.length > 0)
                 .orElse(null);
-        // Each by itself, as names may repeat.
+        // Parse each header separately, because names may repeat.
         this.headers = call.all("--header").stream()
                 .flatMap(header -> TypedCommand.pairs("--header", List.of(header)).entrySet().stream())
                 .map(header ->
@@ -81,8 +81,8 @@ final class Produce {
         String topic = call.word(0);
         try (InputStream in = new SendingInput(open());
                 Cluster cluster = Server.cluster(call)) {
-            // Before reading the first line, so that the user does not type in vain. Only JSON can be invalid: then no
-            // topic is created for it.
+            // Connect before reading input, so that the user does not type in vain. JSON can be invalid, so parse one
+            // record before creating a topic.
             boolean isThere = Topics.exists(cluster, topic);
             Source read = call.has("--json") ? new JsonRecords(in, key, headers)::next : lines(in);
             boolean encodes = RecordEncoder.isRequested(call);
@@ -101,13 +101,13 @@ final class Produce {
                     }
                 }
                 target.send();
-            } catch (CommandException trouble) {
+            } catch (CommandException error) {
                 throw target.written() == 0
-                        ? trouble
+                        ? error
                         : new CommandException(
-                                trouble.getMessage() + " (" + TopicEdits.count(target.written(), "record")
+                                error.getMessage() + " (" + TopicEdits.count(target.written(), "record")
                                         + (target.written() == 1 ? " is" : " are") + " written)",
-                                trouble);
+                                error);
             }
         }
         if (keyless > 0) {
@@ -119,14 +119,13 @@ final class Produce {
         return 0;
     }
 
-    /** Where records come from. */
     private interface Source {
-        /** Null after the last one. */
+        /** Returns the next record, or null at the end. */
         @Nullable
         SimpleRecord next() throws IOException;
     }
 
-    /** The next record. If it cannot be read, all before it are written first. */
+    /** Returns the next record. If it is invalid, writes all earlier records before throwing. */
     private @Nullable SimpleRecord next(Source source) {
         try {
             return source.next();
@@ -154,7 +153,7 @@ final class Produce {
         };
     }
 
-    /** Sends the records before it waits for more input: a line that is typed is a record at once. */
+    /** Sends the buffered records before it blocks for input, so that a typed line is written at once. */
     private final class SendingInput extends FilterInputStream {
 
         SendingInput(InputStream in) {
@@ -185,7 +184,7 @@ final class Produce {
         }
     }
 
-    /** Brokers may create a topic when it is written to. */
+    /** Asks the broker to auto-create the topic. */
     private MetadataResponseTopic create(Cluster cluster, String name) {
         try {
             MetadataResponseTopic made = Retry.with(CREATION_MS, () -> {

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 
-/** {@code tailrace profiles}: settings of clusters under names. Each is a file of properties, as Kafka's clients take it. */
+/** {@code tailrace profiles}: named connection settings. Each profile is a properties file for Kafka's clients. */
 final class Profiles {
 
     private static final String ENDING = ".properties";
@@ -90,7 +90,7 @@ final class Profiles {
         Files.createDirectories(folder);
         if (!Files.exists(file)
                 && file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            // It may have a password.
+            // The file may contain a password.
             Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }
         try (Writer writer = Files.newBufferedWriter(file)) {

@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
 
-/** A file of properties, however an editor saved it: UTF-8 with a mark or without, UTF-16, else Latin-1, as Java has it. */
+/** Reads a properties file in UTF-8 (with or without a byte-order mark), UTF-16 or, as Java's fallback, Latin-1. */
 final class PropertyFile {
 
     private PropertyFile() {}

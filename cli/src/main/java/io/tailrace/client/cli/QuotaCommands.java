@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 
-/** {@code tailrace quotas}: how much users, clients and addresses may use. */
+/** {@code tailrace quotas}: manages the quotas of users, clients and IP addresses. */
 final class QuotaCommands {
 
     private static final Map<String, String> KINDS =
@@ -88,8 +88,8 @@ final class QuotaCommands {
             String plain = Amount.forKey(name, value);
             try {
                 changes.add(new OpData().setKey(limit(name)).setValue(Double.parseDouble(plain)));
-            } catch (NumberFormatException notOne) {
-                throw new MisuseException(name + " wants a number, not '" + value + "'");
+            } catch (NumberFormatException invalid) {
+                throw new MisuseException(name + " needs a number, not '" + value + "'");
             }
         });
         if (changes.isEmpty()) {
@@ -164,7 +164,7 @@ final class QuotaCommands {
                 name + ": " + done + " " + changes.stream().map(OpData::key).collect(Collectors.joining(", ")));
     }
 
-    /** As it is typed. */
+    /** Formats an entity in the syntax of the command line. */
     private static String name(List<String> parts) {
         return parts.stream()
                 .map(part -> part.replaceFirst("^client-id:", "client:").replaceFirst(":null$", ":*"))

@@ -10,10 +10,10 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.LogManager;
 
-/** The reactive client of a command. It is closed on Ctrl-C too, so that its groups do not wait for its members. */
+/** The reactive client of a command. Ctrl-C closes it too, so that its groups rebalance without a session timeout. */
 final class ReactiveClient implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final Vertx vertx;
     private final TailraceClient client;
@@ -22,18 +22,19 @@ final class ReactiveClient implements AutoCloseable {
     private ReactiveClient(Vertx vertx, TailraceClient client) {
         this.vertx = vertx;
         this.client = client;
-        this.onExit = new Thread(() -> client.close().await().atMost(PATIENCE), "leave groups");
+        this.onExit = new Thread(() -> client.close().await().atMost(TIMEOUT), "leave groups");
     }
 
     static ReactiveClient connect(Server server) {
-        LogManager.getLogManager().reset(); // where Vert.x and Netty would write without a logger
-        Infrastructure.setDroppedExceptionHandler(late -> {}); // of work that ends when the client is closed
+        LogManager.getLogManager().reset(); // silences java.util.logging, the fallback logger of Vert.x and Netty
+        Infrastructure.setDroppedExceptionHandler(
+                late -> {}); // ignores failures of work that closing the client cancels
         Vertx vertx = Vertx.vertx();
         TailraceClient client = TailraceClient.create(
                 vertx,
                 ClientOptions.of(server.addresses())
                         .withClientId("tailrace-cli")
-                        .withDeliveryTimeout(PATIENCE)
+                        .withDeliveryTimeout(TIMEOUT)
                         .withSecurity(ClientSecurity.of(server.properties())));
         ReactiveClient connected = new ReactiveClient(vertx, client);
         Runtime.getRuntime().addShutdownHook(connected.onExit);
@@ -49,12 +50,13 @@ final class ReactiveClient implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(onExit);
         } catch (IllegalStateException exiting) {
-            // The hook closes it, and the process ends after that. What fails meanwhile is not to be reported.
+            // The shutdown hook is closing the client. Park until the process exits, so that the resulting failures are
+            // not printed.
             while (true) {
                 LockSupport.park();
             }
         }
-        client.close().await().atMost(PATIENCE);
+        client.close().await().atMost(TIMEOUT);
         vertx.close().await();
     }
 }

@@ -19,10 +19,10 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes keys and values that name a schema. The first such record makes it look for the registry.
+ * Decodes keys and values that name a schema. It connects to the registry at the first such record.
  *
- * <p>With {@code --decode}, a record that cannot be decoded ends the command. Without it, decoding only adds to the stored
- * bytes, and the record reports the error.
+ * <p>With {@code --decode}, a record that cannot be decoded ends the command. Without it, decoding only adds to the
+ * stored bytes, and the record reports the error.
  */
 final class RecordDecoder {
 
@@ -101,7 +101,7 @@ final class RecordDecoder {
             SchemaFrame frame = link == null
                     ? SchemaFrame.read(schema.type(), bytes)
                     : SchemaFrame.read(schema.type(), link, bytes);
-            // Line ends occur only between the tokens of JSON.
+            // Raw line breaks occur only between JSON tokens, so they can be replaced.
             String json = schema.toJson(frame.payload(), frame.messageIndex())
                     .replace('\n', ' ')
                     .replace('\r', ' ');

@@ -88,7 +88,7 @@ final class RecordEncoder {
         }
     }
 
-    /** Text without quotes, as keys usually are, matches a schema of strings too. */
+    /** Encodes JSON. Unquoted text, which is usual for keys, is retried as a JSON string. */
     private static byte[] payload(Version version, String json) {
         try {
             return version.schema().fromJson(json, version.messageIndex());

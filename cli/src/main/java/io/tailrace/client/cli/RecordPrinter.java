@@ -41,11 +41,11 @@ final class RecordPrinter {
                 .map(text -> TypedCommand.number("--count", text))
                 .orElse(Long.MAX_VALUE);
         if (left < 0) {
-            throw new MisuseException("--count wants 0 or more, not " + left);
+            throw new MisuseException("--count must be 0 or more, not " + left);
         }
     }
 
-    /** Whether more are wanted. */
+    /** Returns true while more records should be printed. */
     boolean isOpen() {
         return left > 0;
     }
@@ -87,7 +87,7 @@ final class RecordPrinter {
         call.out().write(shown, 0, shown.length);
     }
 
-    /** Writes what is printed. False if nothing reads the output any more; then no more records are wanted. */
+    /** Flushes the output. Returns false and stops printing if the output is closed. */
     boolean flush() {
         boolean isRead = !call.out().checkError();
         if (!isRead) {
@@ -121,7 +121,7 @@ final class RecordPrinter {
         object.put("time", Instant.ofEpochMilli(record.timestamp()).toString());
         object.put("key", key);
         object.put("value", value);
-        // Names may repeat.
+        // Use pairs if header names repeat.
         object.put("headers", headers.size() == pairs.size() ? headers : pairs);
         return object;
     }

@@ -51,14 +51,14 @@ final class Registry {
     private static final String USER_INFO = "basic.auth.user.info";
     private static final String BEARER_TOKEN = "bearer.auth.token";
     private static final String CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
-    private static final String NAME_IT = "; name the registry with --registry URL";
+    private static final String REGISTRY_HINT = "; name the registry with --registry URL";
     private static final byte BROKER_RESOURCE = 4;
     private static final int CONNECT_TIMEOUT_MS = 5_000;
     private static final int READ_TIMEOUT_MS = 30_000;
     private static final int MAX_RESPONSE_BYTES = 32 << 20;
     private static final int MAX_REFERENCES = 1_000;
 
-    /** @param body null if it is not JSON */
+    /** @param body the parsed JSON, or null if the body is not JSON */
     private record Response(String url, int status, @Nullable Object body) {}
 
     private final List<String> urls;
@@ -92,7 +92,7 @@ final class Registry {
                     failure = unusable;
                 }
             }
-            throw new CommandException(failure.getMessage() + NAME_IT, failure);
+            throw new CommandException(failure.getMessage() + REGISTRY_HINT, failure);
         }
     }
 
@@ -100,7 +100,7 @@ final class Registry {
         String url =
                 (written.contains("://") ? "" : "http://") + written.strip().replaceFirst("/+$", "");
         if (!url.matches("https?://[^/?#@\\s]+(/[^?#\\s]*)?")) {
-            throw new MisuseException("--registry wants a URL such as http://localhost:8080, without a login (-X "
+            throw new MisuseException("--registry needs a URL such as http://localhost:8080, without a login (-X "
                     + USER_INFO + "=NAME:PASSWORD sets one)");
         }
         return url;
@@ -122,7 +122,7 @@ final class Registry {
                                 config -> settings.put(config.name(), Objects.requireNonNullElse(config.value(), ""))));
         String port = settings.getOrDefault("http.port", "").strip();
         if (!port.matches("[1-9][0-9]{0,4}")) {
-            throw new CommandException("node " + broker.nodeId() + " does not tell its HTTP port");
+            throw new CommandException("node " + broker.nodeId() + " does not report its HTTP port");
         }
         String protocol = settings.getOrDefault("http.security.protocol", "auto");
         boolean hasKey = settings.keySet().stream().anyMatch(key -> key.startsWith("listener.name.http.ssl.keystore."));
@@ -130,7 +130,10 @@ final class Registry {
         return (isEncrypted ? "https://" : "http://") + new Address(broker.host(), Integer.parseInt(port));
     }
 
-    /** With several clusters on one machine, or mapped ports, the port may belong to another registry with other ids. */
+    /**
+     * Checks that the registry belongs to this cluster. With mapped ports or several local clusters, the port may lead
+     * to another one.
+     */
     private void checkCluster(@Nullable String clusterId) {
         Object served =
                 JsonPointer.from("/scope/clusters/kafka-cluster").queryJson(object("GET", "/v1/metadata/id", null));
@@ -235,7 +238,10 @@ final class Registry {
         throw Objects.requireNonNull(failure);
     }
 
-    /** The brokers' login is the default, but a password that brokers get encrypted is never sent in the clear. */
+    /**
+     * Returns the Authorization header, or null. It defaults to the brokers' login, but never sends a password over
+     * HTTP if the brokers use TLS.
+     */
     private @Nullable String authorization(String url) {
         if (properties.containsKey(BEARER_TOKEN)) {
             return "Bearer " + properties.get(BEARER_TOKEN);

@@ -86,7 +86,7 @@ final class Rules {
                         CLUSTER));
     }
 
-    /** What the options name, by kind. */
+    /** Returns the resource names from the options, by type. */
     private static Map<ResourceType, String> resources(TypedCommand call) {
         Map<ResourceType, String> resources = new LinkedHashMap<>();
         call.value("--topic").ifPresent(name -> resources.put(ResourceType.TOPIC, name));
@@ -98,12 +98,12 @@ final class Rules {
         return resources;
     }
 
-    /** {@code orders-*} covers what begins with {@code orders-}; {@code *} alone is Kafka's own name for all. */
+    /** Returns true for a prefix such as {@code orders-*}. A lone {@code *} is Kafka's wildcard, not a prefix. */
     private static boolean isPrefix(String name) {
         return name.length() > 1 && name.endsWith("*");
     }
 
-    /** The name as rules have it. */
+    /** Returns the name as an ACL stores it, without a prefix's trailing star. */
     private static String withoutStar(String name) {
         String plain = isPrefix(name) ? name.substring(0, name.length() - 1) : name;
         if (plain.contains("*") && !plain.equals("*")) {
@@ -227,7 +227,10 @@ final class Rules {
         return CommandOutput.print(call, table);
     }
 
-    /** One for each resource that is named and each operation, or one for all. A name finds patterns that cover it too. */
+    /**
+     * Returns a filter for each combination of resource and operation. When listing, a name also matches the patterns
+     * that cover it.
+     */
     private static List<DeleteAclsFilter> filters(TypedCommand call, List<String> operations) {
         List<DeleteAclsFilter> filters = new ArrayList<>();
         Map<ResourceType, String> named = resources(call);
@@ -243,7 +246,7 @@ final class Rules {
         resources.forEach((type, name) -> wanted.forEach(operation -> {
             if (name != null && isPrefix(name)) {
                 filters.add(filter(call, type, withoutStar(name), PatternType.PREFIXED, operation));
-                // Brokers keep such a name as it is for Kafka's own tools.
+                // Kafka's own tools store such a name as a literal.
                 filters.add(filter(call, type, name, PatternType.LITERAL, operation));
             } else {
                 filters.add(filter(call, type, name, pattern, operation));

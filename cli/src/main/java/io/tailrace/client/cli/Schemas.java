@@ -189,7 +189,7 @@ final class Schemas {
         call.pairs("--reference").forEach((name, target) -> {
             int colon = target.lastIndexOf(':');
             if (colon <= 0) {
-                throw new MisuseException("--reference wants NAME=SUBJECT:VERSION, not '" + name + "=" + target + "'");
+                throw new MisuseException("--reference needs NAME=SUBJECT:VERSION, not '" + name + "=" + target + "'");
             }
             long version = TypedCommand.number("VERSION", target.substring(colon + 1));
             references.add(JsonObject.of("name", name, "subject", target.substring(0, colon), "version", version));

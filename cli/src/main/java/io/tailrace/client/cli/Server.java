@@ -27,7 +27,7 @@ record Server(List<Address> brokers, Map<String, String> properties) {
 
     private static final List<String> PROTOCOLS = List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-    /** What all commands take. */
+    /** The options that all commands accept. */
     static final List<Option> OPTIONS = List.of(
             Option.of(
                     "-s -b --bootstrap-server --server",
@@ -77,7 +77,10 @@ record Server(List<Address> brokers, Map<String, String> properties) {
         return brokers.stream().map(Address::toString).collect(Collectors.joining(","));
     }
 
-    /** In any case of letters, as Kafka's clients take it. A mistake must not end in a connection that is not encrypted. */
+    /**
+     * Normalizes the protocol's case, as Kafka's clients do. It rejects unknown names, so that a typo cannot disable
+     * encryption.
+     */
     static String protocol(String written) {
         String protocol = written.strip().toUpperCase(Locale.ROOT);
         if (!PROTOCOLS.contains(protocol)) {

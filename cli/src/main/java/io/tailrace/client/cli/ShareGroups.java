@@ -15,14 +15,17 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 
-/** Share groups (KIP-932): several members may have one partition, and records behind the first open one may be done with. */
+/**
+ * Describes share groups (KIP-932). Several members may share a partition, and records may be acknowledged out of
+ * order.
+ */
 final class ShareGroups {
 
     /**
-     * How far a group is in a partition.
+     * A group's progress in one partition.
      *
-     * @param next the oldest record that is not done with; -1 before the first one was read
-     * @param behind how many records are not done with
+     * @param next the offset of the oldest unfinished record, or -1 before the first read
+     * @param behind the number of unfinished records
      */
     record Progress(long next, long behind) {}
 
@@ -32,7 +35,7 @@ final class ShareGroups {
         return group.groupType().equalsIgnoreCase("share");
     }
 
-    /** Of groups that {@code node} coordinates. */
+    /** Describes share groups that {@code node} coordinates. */
     static List<GroupMembers> members(Cluster cluster, int node, List<String> groups) {
         List<GroupMembers> found = new ArrayList<>();
         if (groups.isEmpty()) {
@@ -59,7 +62,7 @@ final class ShareGroups {
         return found;
     }
 
-    /** By group, of groups that {@code node} coordinates. */
+    /** Returns the progress of share groups that {@code node} coordinates, by group. */
     static Map<String, Map<TopicPartition, Progress>> progress(Cluster cluster, int node, List<String> groups) {
         Map<String, Map<TopicPartition, Progress>> all = new HashMap<>();
         if (groups.isEmpty()) {

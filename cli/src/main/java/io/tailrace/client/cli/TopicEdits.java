@@ -40,7 +40,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/** {@code tailrace topics create} and the others that change something. */
+/** The {@code tailrace topics} commands that change a topic: create, alter, trim and delete. */
 final class TopicEdits {
 
     private static final int TIMEOUT_MS = 20_000;
@@ -172,7 +172,7 @@ final class TopicEdits {
                                     .setName(key)
                                     .setConfigOperation(DELETE)
                                     .setValue(null));
-                    done.add(key + " as its broker has it");
+                    done.add(key + " at the broker's default");
                 });
                 IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
                 request.resources().add(topic);

@@ -30,20 +30,20 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads partitions of a topic, each in order, and waits for new records. Continues when a broker that answered before is back, and reads a partition
- * without a leader as soon as it has one.
+ * Reads partitions of a topic, each in order, and waits for new records. It survives broker restarts, and starts
+ * reading a leaderless partition as soon as it has a leader.
  */
 final class TopicReader {
 
-    private static final int MOST_BYTES = 8 << 20;
+    private static final int MAX_FETCH_BYTES = 8 << 20;
     private static final int WAIT_MS = 500;
     private static final long PAUSE_MS = 200;
 
-    /** An election takes less, so a partition without a leader for longer has no node that could lead it. */
+    /** Longer than an election. A partition that stays leaderless this long has no eligible replica. */
     private static final long ELECTION_MS = 3_000;
 
-    /** How often new partitions are looked for. */
-    private static final long LOOK_MS = 10_000;
+    /** The interval between checks for new partitions. */
+    private static final long REFRESH_INTERVAL_MS = 10_000;
 
     private static final byte READ_COMMITTED = 1;
 
@@ -57,15 +57,15 @@ final class TopicReader {
     private final Set<TopicPartition> leaderless = new TreeSet<>(Groups.BY_NAME);
     private Map<Integer, List<TopicPartition>> leaders = Map.of();
     private boolean isStale = true;
-    private long lookedNs;
+    private long refreshedNs;
     private long missingNs;
     private long completeNs = System.nanoTime();
     private boolean isIdle;
 
     /**
-     * @param partitions that there are now; none if the topic is deleted
-     * @param from where to begin, as people write it: {@link Offsets#named}
-     * @param toEnd whether to stop at the last record that is there now
+     * @param partitions returns the current partitions, or none if the topic is deleted
+     * @param from the start position; see {@link Offsets#named}
+     * @param toEnd whether to stop at the current end of each partition
      */
     TopicReader(Cluster cluster, Supplier<List<TopicPartition>> partitions, String from, boolean toEnd) {
         this.cluster = cluster;
@@ -74,7 +74,7 @@ final class TopicReader {
         this.toEnd = toEnd;
     }
 
-    /** Reads the committed records of one partition between two offsets, of which the second is exclusive. */
+    /** Reads the committed records of one partition in {@code [start, end)}. */
     static TopicReader between(Cluster cluster, TopicPartition partition, long start, long end) {
         TopicReader reader = new TopicReader(cluster, () -> List.of(partition), "earliest", true);
         reader.next.put(partition, start);
@@ -82,13 +82,13 @@ final class TopicReader {
         return reader;
     }
 
-    /** The next records, which may be none yet; null after the last one, or if the topic is deleted. */
+    /** Returns the next records, possibly none. Returns null at the end, or if the topic is deleted. */
     @Nullable
     List<ConsumerRecord<byte[], byte[]>> read() {
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
         try {
-            if (isStale || !toEnd && isOlder(lookedNs, LOOK_MS)) {
-                if (!look()) {
+            if (isStale || !toEnd && isOlder(refreshedNs, REFRESH_INTERVAL_MS)) {
+                if (!refresh()) {
                     return null;
                 }
             }
@@ -103,12 +103,12 @@ final class TopicReader {
                 }
             }
             for (Map.Entry<Integer, List<TopicPartition>> entry : leaders.entrySet()) {
-                // The one that has nothing is waited for, but not while others may have something.
+                // Use a long poll only if no leader had records in the last round.
                 fetch(entry.getKey(), entry.getValue(), isIdle ? WAIT_MS / leaders.size() : 0, records);
             }
             outage.answered();
-        } catch (CommandException trouble) {
-            outage.pause(trouble);
+        } catch (CommandException error) {
+            outage.pause(error);
             isStale = true;
         }
         isIdle = records.isEmpty();
@@ -119,7 +119,10 @@ final class TopicReader {
         return records;
     }
 
-    /** Says which partitions have had no leader for longer than an election takes; empty if all have one. */
+    /**
+     * Describes the partitions that have had no leader for longer than an election. Returns an empty string if there
+     * are none.
+     */
     String withoutLeader() {
         if (leaderless.isEmpty() || !isOlder(completeNs, ELECTION_MS)) {
             return "";
@@ -131,8 +134,11 @@ final class TopicReader {
         return System.nanoTime() - timeNs > TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
-    /** Finds the leaders, and begins with partitions that are new or had no leader before. False if there are no partitions any more. */
-    private boolean look() {
+    /**
+     * Refreshes the leaders, and positions partitions that are new or have gained a leader. Returns false if the topic
+     * is gone.
+     */
+    private boolean refresh() {
         List<TopicPartition> all = partitions.get();
         if (all.isEmpty()) {
             // A broker that has just started may not know its topics yet.
@@ -145,14 +151,14 @@ final class TopicReader {
             return !isOlder(missingNs, ELECTION_MS);
         }
         missingNs = 0;
-        boolean isFirst = lookedNs == 0;
+        boolean isFirst = refreshedNs == 0;
         List<TopicPartition> waiting = new ArrayList<>(all);
-        // Those that are read to their end are in `ends` only.
+        // Fully read partitions are only in `ends`.
         waiting.removeAll(next.keySet());
         waiting.removeAll(ends.keySet());
         Map<TopicPartition, Long> starts = new HashMap<>(Offsets.named(cluster, waiting, from, Map.of()));
         if (isFirst) {
-            checkIsThere(starts);
+            checkOffsetExists(starts);
         }
         if (toEnd) {
             Map<TopicPartition, Long> committed = Offsets.committedEnds(cluster, starts.keySet());
@@ -168,17 +174,17 @@ final class TopicReader {
         leaders.values().forEach(leaderless::removeAll);
         long nowNs = System.nanoTime();
         completeNs = leaderless.isEmpty() ? nowNs : completeNs;
-        lookedNs = nowNs;
+        refreshedNs = nowNs;
         isStale = false;
         if (isFirst && Offsets.isLatest(from)) {
-            // What is written from now on is new, also in partitions that are found later.
+            // Partitions that are discovered later must start at this time, not at their end.
             from = Long.toString(System.currentTimeMillis());
         }
         return true;
     }
 
-    /** A time in seconds would be taken for an offset, and waited for. */
-    private void checkIsThere(Map<TopicPartition, Long> starts) {
+    /** Rejects a start offset beyond the end. It may be a timestamp in seconds, which would be awaited forever. */
+    private void checkOffsetExists(Map<TopicPartition, Long> starts) {
         if (from.matches("\\d{1,11}")
                 && !starts.isEmpty()
                 && starts.values().stream().allMatch(start -> start < Long.parseLong(from))) {
@@ -196,7 +202,7 @@ final class TopicReader {
                 .map(partition -> new FetchPartition()
                         .setPartition(partition.partition())
                         .setFetchOffset(next.getOrDefault(partition, 0L))
-                        .setPartitionMaxBytes(MOST_BYTES))
+                        .setPartitionMaxBytes(MAX_FETCH_BYTES))
                 .toList();
         if (wanted.isEmpty()) {
             return;
@@ -206,7 +212,7 @@ final class TopicReader {
                 .setReplicaId(-1)
                 .setMaxWaitMs(waitMs)
                 .setMinBytes(1)
-                .setMaxBytes(MOST_BYTES)
+                .setMaxBytes(MAX_FETCH_BYTES)
                 .setIsolationLevel(READ_COMMITTED)
                 .setTopics(List.of(new FetchTopic().setTopic(topic).setPartitions(wanted)));
         FetchResponseData answer = cluster.node(leader, request, new FetchResponseData());
@@ -217,7 +223,7 @@ final class TopicReader {
 
     private void take(TopicPartition partition, PartitionData data, List<ConsumerRecord<byte[], byte[]>> records) {
         if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
-            // Records were deleted meanwhile: go on with the first that is there.
+            // The records were deleted meanwhile, so continue at the log start.
             next.putAll(Offsets.at(cluster, List.of(partition), Moment.EARLIEST));
             return;
         }

@@ -27,7 +27,7 @@ final class Topics {
 
     static final byte RESOURCE = 2;
 
-    /** Where a setting comes from: the topic itself. */
+    /** The config source for a topic's own override. */
     private static final byte OWN = 1;
 
     private static final Option ALL = Option.flag("-a --all", "include internal topics");
@@ -53,7 +53,6 @@ final class Topics {
                         Option.flag("-a --all", "include broker settings and defaults")));
     }
 
-    /** Whether there is such a topic. */
     static boolean exists(Cluster cluster, String name) {
         MetadataResponseTopic topic = cluster.topics(List.of(name)).topics().find(name);
         if (topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
@@ -63,7 +62,7 @@ final class Topics {
         return true;
     }
 
-    /** A topic that there is. */
+    /** Returns the topic's metadata, or throws if it does not exist. */
     static MetadataResponseTopic known(Cluster cluster, String name) {
         MetadataResponseTopic topic = cluster.topics(List.of(name)).topics().find(name);
         if (topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
@@ -73,7 +72,7 @@ final class Topics {
         return topic;
     }
 
-    /** The question whether a topic with a similar name was meant; empty if there is none. */
+    /** Returns a suggestion of a similar topic name, or an empty string. */
     static String similar(Cluster cluster, String name) {
         return DidYouMean.question(
                 name,

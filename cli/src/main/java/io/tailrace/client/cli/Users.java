@@ -35,7 +35,7 @@ final class Users {
     private static final String DEFAULT_MECHANISM = "SCRAM-SHA-512";
     private static final int ITERATIONS = 8192;
 
-    /** As the protocol numbers them. */
+    /** The mechanisms, indexed by their protocol code. */
     private static final List<String> MECHANISMS = List.of("", "SCRAM-SHA-256", "SCRAM-SHA-512");
 
     private static final Option MECHANISM = Option.of("-m --mechanism", "NAME", "SCRAM-SHA-512 or SCRAM-SHA-256");

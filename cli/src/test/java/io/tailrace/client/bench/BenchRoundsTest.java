@@ -65,7 +65,7 @@ class BenchRoundsTest {
         rounds.run(List.of(OURS, THEIRS), workload);
         assertThat(ran).containsExactly("ours", "theirs", "theirs", "ours", "theirs");
         assertThat(comparison.rows().get("work.round").samples()).containsExactly(List.of(1.0, 4.0), List.of(3.0, 5.0));
-        assertThat(rounds.summary()).contains("1 left out").doesNotContain("No round counts");
+        assertThat(rounds.summary()).contains("1 left out").doesNotContain("No undisturbed round");
     }
 
     @Test
@@ -75,7 +75,7 @@ class BenchRoundsTest {
         rounds.run(List.of(OURS, THEIRS), workload);
         assertThat(ran).containsExactly("ours", "theirs", "ours");
         assertThat(comparison.rows().get("work.round").median(0)).isNaN();
-        assertThat(rounds.summary()).contains("2 left out", "No round counts of work on ours");
+        assertThat(rounds.summary()).contains("2 left out", "No undisturbed round of work on ours");
     }
 
     @Test

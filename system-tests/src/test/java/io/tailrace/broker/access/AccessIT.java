@@ -146,10 +146,10 @@ class AccessIT {
         assertThat(command("SASL_SSL", "topics create other --tls --login alice:wonderland", trust))
                 .startsWith("1 tailrace: topic other: ");
         assertThat(command("SASL_SSL", "topics --tls --login alice:rabbit", trust))
-                .startsWith("1 tailrace: the broker does not let alice in");
+                .startsWith("1 tailrace: the broker rejected the login of alice");
         assertThat(command("SASL_SSL", "topics --tls", trust)).contains("add --login NAME");
         assertThat(command("SASL_SSL", "topics")).contains("add --tls");
-        assertThat(command("SASL_SSL", "topics --tls")).contains("signed by nobody this machine trusts");
+        assertThat(command("SASL_SSL", "topics --tls")).contains("is not trusted by this machine");
         assertThat(command("PLAINTEXT", "topics --tls")).contains("leave out --tls");
     }
 

@@ -102,7 +102,7 @@ class CommandsIT {
         typed("one\ntwo\nthree\n", "produce", "parcels");
         TypedLine read = run(new byte[0], "consume", "parcels", "-g", "couriers", "-n", "3", "--from", "latest");
         assertThat(read.lines()).hasSize(3);
-        assertThat(read.complaints()).contains("--from is not used");
+        assertThat(read.complaints()).contains("--from is ignored");
 
         assertThat(done("groups", "reset", "couriers", "--to", "-2"))
                 .anyMatch(line -> line.matches("parcels +0 +3 +1"));
@@ -224,7 +224,7 @@ class CommandsIT {
                 .append("x".repeat(2_000_000))
                 .append("\n");
         produced = run(text.toString().getBytes(UTF_8), "produce", "halves", "-K", "\\t");
-        assertThat(produced.complaints()).contains("is larger than topic halves takes", "(3 records are written)");
+        assertThat(produced.complaints()).contains("is larger than topic halves accepts", "(3 records are written)");
     }
 
     /** By habit from kcat, rpk and Kafka's own tools. */
@@ -241,7 +241,7 @@ class CommandsIT {
         }
         done("topic", "rm", "habits");
         refused(2, "did you mean nodes?", "cluster", "info");
-        refused(2, "--count wants 0 or more", "consume", "greetings", "-n", "-1");
+        refused(2, "--count must be 0 or more", "consume", "greetings", "-n", "-1");
     }
 
     @Test
@@ -265,7 +265,7 @@ class CommandsIT {
 
         done("topics", "create", "large", "-p", "1");
         Path record = Files.writeString(dir.resolve("record"), "x".repeat(2_000_000) + "\n");
-        refused(1, "is larger than topic large takes", "produce", "large", record.toString());
+        refused(1, "is larger than topic large accepts", "produce", "large", record.toString());
         done("topics", "alter", "large", "-c", "max.message.bytes=4MiB");
         done("produce", "large", record.toString());
         assertThat(done("consume", "large", "--end")).hasSize(1).allMatch(line -> line.length() == 2_000_000);

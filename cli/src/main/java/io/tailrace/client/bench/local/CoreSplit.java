@@ -11,13 +11,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Some cores for the brokers and the others for the load, so that neither takes the other's time. {@code taskset} ties them (Linux).
+ * Pins the brokers and the load to separate cores with {@code taskset} (Linux), so that they do not compete.
  *
- * @param brokers a list for {@code taskset}; empty if nothing is tied
- * @param load the same
- * @param told in words: the split, or why there is none
+ * @param brokers the brokers' cores as a {@code taskset} list; empty if nothing is pinned
+ * @param load the load's cores, in the same form
+ * @param description a description of the split, or the reason why there is none
  */
-public record CoreSplit(String brokers, String load, String told) {
+public record CoreSplit(String brokers, String load, String description) {
 
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String ALLOWED = "Cpus_allowed_list:";
@@ -25,14 +25,14 @@ public record CoreSplit(String brokers, String load, String told) {
     /**
      * Splits the cores that this process may use.
      *
-     * @param wanted cores for the brokers, such as {@code 0,2-3}; {@code all} to tie nothing; empty for the first half
+     * @param wanted cores for the brokers, such as {@code 0,2-3}; {@code all} to pin nothing; empty for the first half
      */
     public static CoreSplit of(String wanted) throws IOException {
         if (wanted.equals("all")) {
             return none("brokers and load share all cores");
         }
         if (!Files.isReadable(STATUS) || !hasTaskset()) {
-            return none("nothing is tied to cores, as there is no taskset here");
+            return none("no CPU pinning, as taskset is not available");
         }
         String allowed = Files.readAllLines(STATUS).stream()
                 .filter(line -> line.startsWith(ALLOWED))
@@ -44,7 +44,7 @@ public record CoreSplit(String brokers, String load, String told) {
 
     static CoreSplit of(String wanted, Set<Integer> allowed) {
         if (allowed.size() < 2) {
-            return none("nothing is tied to cores, as there is one");
+            return none("no CPU pinning, as there is only one core");
         }
         Set<Integer> brokers = wanted.isEmpty()
                 ? allowed.stream().limit(allowed.size() / 2).collect(Collectors.toCollection(TreeSet::new))
@@ -70,7 +70,7 @@ public record CoreSplit(String brokers, String load, String told) {
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, "taskset")));
     }
 
-    /** {@code 0,2-3} is 0, 2 and 3. */
+    /** Parses a list such as {@code 0,2-3}. */
     private static Set<Integer> cores(String list) {
         Set<Integer> cores = new TreeSet<>();
         try {
@@ -90,13 +90,13 @@ public record CoreSplit(String brokers, String load, String told) {
         return cores.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** What comes before the command of a broker. */
+    /** Returns the words that precede a broker's command to pin it. */
     List<String> prefix() {
         return brokers.isEmpty() ? List.of() : List.of("taskset", "-c", brokers);
     }
 
-    /** Ties this process, all threads that it has and will have. */
-    void tieLoad() throws IOException, InterruptedException {
+    /** Pins all current and future threads of this process to the load's cores. */
+    void pinLoad() throws IOException, InterruptedException {
         if (load.isEmpty()) {
             return;
         }
@@ -106,7 +106,7 @@ public record CoreSplit(String brokers, String load, String told) {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         if (taskset.waitFor() != 0) {
-            throw new IOException("taskset could not tie the load to the cores " + load);
+            throw new IOException("taskset could not pin the load to the cores " + load);
         }
     }
 }

@@ -7,12 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** The jars of Apache Kafka, which Maven fetches from Maven Central on first use, by the profile that tests have for it. */
+/** Fetches Apache Kafka's jars from Maven Central on first use, with the Maven profile that the tests use. */
 final class KafkaJars {
 
     private static final String NAME = "kafka-peer";
-    /** The last one that the build copies: with it, all are there. */
-    private static final String LAST = "snappy-java-";
+    /** The last jar that the build copies. If it exists, the download is complete. */
+    private static final String LAST_JAR_PREFIX = "snappy-java-";
 
     private KafkaJars() {}
 
@@ -20,7 +20,7 @@ final class KafkaJars {
     static Path fetched(Path home, PrintStream err) throws IOException, InterruptedException {
         Path built = home.resolve("verticles/target");
         Path jars = built.resolve(NAME);
-        if (isWhole(jars)) {
+        if (isComplete(jars)) {
             return jars;
         }
         if (!Files.exists(home.resolve("pom.xml"))) {
@@ -49,17 +49,17 @@ final class KafkaJars {
         } catch (IOException missing) {
             throw new IOException("needs Maven to fetch Apache Kafka; it is not on the PATH", missing);
         }
-        if (result != 0 || !isWhole(jars)) {
+        if (result != 0 || !isComplete(jars)) {
             throw new IOException("Apache Kafka could not be fetched; see " + log);
         }
         return jars;
     }
 
-    private static boolean isWhole(Path jars) throws IOException {
+    private static boolean isComplete(Path jars) throws IOException {
         if (!Files.isDirectory(jars)) {
             return false;
         }
-        try (var files = Files.newDirectoryStream(jars, LAST + "*.jar")) {
+        try (var files = Files.newDirectoryStream(jars, LAST_JAR_PREFIX + "*.jar")) {
             return files.iterator().hasNext();
         }
     }

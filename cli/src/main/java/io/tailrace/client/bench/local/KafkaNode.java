@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How Apache Kafka is started as broker and controller in one process, with the settings of its {@code server.properties} and the flags that
- * {@code kafka-server-start.sh} gives the JVM.
+ * Starts Apache Kafka in combined mode, with the settings of its {@code server.properties} and the JVM flags of
+ * {@code kafka-server-start.sh}.
  *
- * @param jars folder of its class path
- * @param version of it
+ * @param jars the directory with its jars
+ * @param version Kafka's version
  */
 record KafkaNode(Path jars, String version) {
 
@@ -47,7 +47,7 @@ record KafkaNode(Path jars, String version) {
             "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
 
-    /** @param jars as Maven has copied them */
+    /** @param jars the directory to which Maven copied the jars */
     static KafkaNode of(Path jars) throws IOException {
         try (Stream<Path> files = Files.list(jars)) {
             String server = files.map(file -> file.getFileName().toString())
@@ -58,7 +58,10 @@ record KafkaNode(Path jars, String version) {
         }
     }
 
-    /** Writes its settings, and an empty disk for each start to copy; Kafka's tool for that takes as long as a start. */
+    /**
+     * Writes the settings and formats a template data directory. Each start copies it, because formatting takes as long
+     * as a start.
+     */
     void prepare(Path folder, int port, int controllerPort) throws IOException, InterruptedException {
         Files.writeString(folder.resolve(SETTINGS_FILE), SETTINGS.formatted(port, controllerPort));
         Path log = folder.resolve("format.log");
@@ -79,7 +82,7 @@ record KafkaNode(Path jars, String version) {
         Files.move(folder.resolve("data"), folder.resolve(FORMATTED));
     }
 
-    /** Makes the folder {@code data}. */
+    /** Returns the shell command that creates an empty {@code data} directory. */
     String fresh() {
         return "cp -R " + FORMATTED + " data";
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What figures depend on, in words for people. */
+/** Describes the test environment for the report. */
 final class MachineFacts {
 
     private static final int SYNCS = 500;
@@ -21,7 +21,7 @@ final class MachineFacts {
 
     private MachineFacts() {}
 
-    /** Cores, memory, system and Java. */
+    /** Describes the cores, memory, operating system and Java version. */
     static String machine() throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
         return String.join(
@@ -49,7 +49,7 @@ final class MachineFacts {
                 .map(line -> line.substring(line.indexOf(':') + 1).strip());
     }
 
-    /** The file system of a folder, and how long it takes to sync 4 KiB there. */
+    /** Describes a directory's file system and its time to sync 4 KiB. */
     static String disk(Path folder) throws IOException {
         Path file = folder.resolve("synced");
         long[] tookNs = new long[SYNCS];
@@ -72,7 +72,7 @@ final class MachineFacts {
                 SYNCS);
     }
 
-    /** The commit of a checkout, and whether files differ from it; the version for what is no checkout. */
+    /** Describes the commit of a checkout, and whether it has local changes. */
     static String commit(Path home) throws IOException, InterruptedException {
         if (!Files.exists(home.resolve(".git"))) {
             return "no checkout";

@@ -29,9 +29,9 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
     private static final String OURS = "Tailrace";
 
     /**
-     * What to start, and where.
+     * The brokers to start.
      *
-     * @param peer {@code tailrace.jar} of another build, or a class path; none for Apache Kafka
+     * @param peer the {@code tailrace.jar} of another build or a class path, or null for Apache Kafka
      * @param parent folder for the data of both
      */
     public record Choice(@Nullable String peer, CoreSplit cores, Path parent) {}
@@ -47,7 +47,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         this.err = err;
     }
 
-    /** Fetches what is missing, and makes all ready to start. */
+    /** Fetches missing jars and prepares both brokers for their start. */
     public static OwnBrokers prepare(Choice choice, PrintStream err) throws IOException, InterruptedException {
         Path home = TailraceNode.ourHome();
         Path kafkaJars = choice.peer() == null ? KafkaJars.fetched(home, err) : null;
@@ -56,7 +56,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         Runtime.getRuntime().addShutdownHook(brokers.atExit);
         brokers.facts.put("machine", MachineFacts.machine());
         brokers.facts.put("disk", MachineFacts.disk(brokers.folder));
-        brokers.facts.put("cores", choice.cores().told());
+        brokers.facts.put("cores", choice.cores().description());
         brokers.facts.put(OURS, MachineFacts.commit(home));
         brokers.add(OURS, TailraceNode.ours(), choice.cores());
         if (other != null) {
@@ -65,7 +65,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         } else if (kafkaJars != null) {
             brokers.addKafka(KafkaNode.of(kafkaJars), choice.cores());
         }
-        choice.cores().tieLoad();
+        choice.cores().pinLoad();
         return brokers;
     }
 
@@ -91,7 +91,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return Stream.concat(cores.prefix().stream(), command.stream()).toList();
     }
 
-    /** Taken one beside the other, so that they differ. */
+    /** Keeps all sockets open until the end, so that the ports are distinct. */
     private static List<Integer> freePorts(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -105,12 +105,12 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return ports;
     }
 
-    /** As they can be started; none of them runs. */
+    /** Returns the targets with their start commands, without starting them. */
     public List<Target> startable() {
         return List.copyOf(targets);
     }
 
-    /** How figures come about, by headings. */
+    /** Returns the test conditions by heading. */
     public Map<String, String> facts() {
         return facts;
     }
@@ -141,7 +141,7 @@ public final class OwnBrokers implements Bench.Running, AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size()));
     }
 
-    /** Ends both brokers and removes their files. */
+    /** Stops both brokers and removes their files. */
     @Override
     public void close() {
         remove();

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How a node of Tailrace is started from its jar, with the flags that {@code bin/tailrace} gives the JVM.
+ * Starts a Tailrace node from its jar, with the flags that {@code bin/tailrace} gives the JVM.
  *
  * @param program {@code tailrace.jar} beside its libraries, or a class path
  * @param home the folder that has {@code bin/jvm}
@@ -20,12 +20,12 @@ record TailraceNode(String program, Path home) {
     private static final String MAIN = "io.tailrace.broker.Main";
     private static final int AOT_CACHE = 25;
 
-    /** This program itself. */
+    /** Returns a node of the running build. */
     static TailraceNode ours() {
         return new TailraceNode(System.getProperty("java.class.path"), ourHome());
     }
 
-    /** Of another build, which has flags for the JVM of its own if it lies in a checkout or a distribution. */
+    /** Returns a node of another build. It uses that build's JVM flags if the jar is in a checkout or distribution. */
     static TailraceNode of(String program) {
         if (program.contains(File.pathSeparator)) {
             return new TailraceNode(program, ourHome());
@@ -52,7 +52,7 @@ record TailraceNode(String program, Path home) {
         return Files.isRegularFile(home.resolve("bin/jvm/broker"));
     }
 
-    /** With an empty disk, or that of the last start, in the folder {@code data} below the one where it is run. */
+    /** Returns the start command. The node keeps its logs in {@code data}, below the working directory. */
     List<String> command(int port) throws IOException {
         List<String> command = new ArrayList<>(List.of(java()));
         if (hasFlags(home)) {
@@ -81,7 +81,7 @@ record TailraceNode(String program, Path home) {
         return Path.of(System.getProperty("java.home"), "bin", "java").toString();
     }
 
-    /** Flags for the classes that the launcher has linked ahead of time, if they are of this Java and this jar. */
+    /** Returns the flags for the launcher's class archive, if it matches this Java version and this jar. */
     private static List<String> archive(Path jar) throws IOException {
         boolean isAot = Runtime.version().feature() >= AOT_CACHE;
         Path archive = jar.resolveSibling(

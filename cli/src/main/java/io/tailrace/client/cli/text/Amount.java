@@ -7,14 +7,16 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Values of settings as people write them: {@code retention.ms=7d}, {@code segment.bytes=1GiB}. */
+/** Converts setting values with units, such as {@code retention.ms=7d} or {@code segment.bytes=1GiB}. */
 public final class Amount {
 
     private static final Pattern SIZE = Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*([kmgt]?)(i?b?)");
 
     private Amount() {}
 
-    /** The value as brokers take it; as it is if it needs no change or is not understood, so that the broker says what is wrong. */
+    /**
+     * Returns the value as a plain number. Any other text is returned unchanged, so that the broker reports the error.
+     */
     public static String forKey(String key, String value) {
         if (key.endsWith(".ms")) {
             return plain(Moment.ageMs(value), value);
@@ -26,7 +28,7 @@ public final class Amount {
         return understood.isPresent() ? Long.toString(understood.getAsLong()) : value;
     }
 
-    /** {@code 10MB} is ten million, {@code 10MiB} and {@code 10M} are 10 × 1024 × 1024. */
+    /** Parses a size. {@code 10MB} is ten million; {@code 10MiB} and {@code 10M} are 10 × 1024 × 1024. */
     static OptionalLong bytes(String text) {
         Matcher size = SIZE.matcher(text.strip().toLowerCase(Locale.ROOT));
         if (!size.matches()) {

@@ -10,14 +10,14 @@ public final class DidYouMean {
 
     private DidYouMean() {}
 
-    /** The question to put after a sentence, such as {@code "; did you mean greetings?"}, or nothing. */
+    /** Returns a suffix for an error message, such as {@code "; did you mean greetings?"}, or an empty string. */
     public static String question(String unknown, Collection<String> known) {
         return closest(unknown, known)
                 .map(name -> "; did you mean " + name + "?")
                 .orElse("");
     }
 
-    /** The known name that is fewest edits away, if that is few for its length. */
+    /** Returns the known name with the smallest edit distance, if that distance is small for the name's length. */
     public static Optional<String> closest(String unknown, Collection<String> known) {
         String best = null;
         int fewest = unknown.length() < 6 ? 2 : Math.max(2, unknown.length() / 4) + 1;
@@ -31,7 +31,7 @@ public final class DidYouMean {
         return Optional.ofNullable(best);
     }
 
-    /** Edits of one letter: added, removed, replaced, or swapped with the next (optimal string alignment). */
+    /** Returns the number of insertions, deletions, substitutions and adjacent swaps (optimal string alignment). */
     private static int edits(String from, String to) {
         int[][] edits = new int[from.length() + 1][to.length() + 1];
         for (int i = 0; i <= from.length(); i++) {

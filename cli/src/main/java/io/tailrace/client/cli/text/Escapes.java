@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 
-/** Characters that no shell lets people type: {@code \t}, {@code \n}, {@code \0}, {@code \x1f}, {@code \\}. */
+/**
+ * Decodes escapes for characters that are hard to type in a shell: {@code \t}, {@code \n}, {@code \0}, {@code \x1f},
+ * {@code \\}.
+ */
 public final class Escapes {
 
     private static final String LETTERS = "tnr0\\";
@@ -13,7 +16,7 @@ public final class Escapes {
 
     private Escapes() {}
 
-    /** The bytes that are meant. What is no escape stays as it is. */
+    /** Returns the UTF-8 bytes with escapes decoded. Unknown escapes are kept literally. */
     public static byte[] read(String written) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (int i = 0; i < written.length(); i++) {

@@ -10,15 +10,18 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Writes JSON. A library would be most of what a command loads. */
+/** Writes JSON without a library, whose class loading would dominate a command's run time. */
 public final class Json {
 
-    /** JSON text that is written as it is. */
+    /** JSON text that is written verbatim. */
     public record Raw(String json) {}
 
     private Json() {}
 
-    /** Of maps, collections, numbers, booleans and null; bytes are text if they are UTF-8, else {@code {"base64": "…"}} as in the gateway; others are their text. */
+    /**
+     * Serializes maps, collections, numbers, booleans and null. Byte arrays become strings if they are UTF-8, and
+     * otherwise {@code {"base64": "…"}} as in the gateway. Other objects use {@code toString()}.
+     */
     public static String text(@Nullable Object value) {
         StringBuilder out = new StringBuilder();
         write(value, out);
@@ -61,7 +64,7 @@ public final class Json {
         }
     }
 
-    /** The text that bytes are in UTF-8, if they are. */
+    /** Decodes the bytes, or returns empty if they are not valid UTF-8. */
     public static Optional<String> utf8(byte[] bytes) {
         try {
             return Optional.of(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());

@@ -6,16 +6,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** The lines of a file or of typed input, as bytes: {@link Utf8Input}. They end as they do for {@link java.io.BufferedReader}. */
+/** Reads lines as bytes, through {@link Utf8Input}. Line terminators are those of {@link java.io.BufferedReader}. */
 public final class Lines {
 
-    private static final int PORTION = 64 << 10;
+    private static final int BUFFER_BYTES = 64 << 10;
 
-    /** More than brokers take in a record, and less than memory. */
-    private static final int LONGEST = 64 << 20;
+    /** Above the record size that brokers accept, but small enough for the heap. */
+    private static final int MAX_LINE_BYTES = 64 << 20;
 
     private final InputStream in;
-    private final byte[] portion = new byte[PORTION];
+    private final byte[] buffer = new byte[BUFFER_BYTES];
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
     private int next;
     private int end;
@@ -26,20 +26,20 @@ public final class Lines {
         this.in = Utf8Input.of(raw);
     }
 
-    /** The next line without its end; null if there is none. */
+    /** Returns the next line without its terminator, or null at the end. */
     public byte @Nullable [] next() throws IOException {
         line.reset();
         while (fill()) {
             int from = next;
-            while (next < end && portion[next] != '\n' && portion[next] != '\r') {
+            while (next < end && buffer[next] != '\n' && buffer[next] != '\r') {
                 next++;
             }
-            line.write(portion, from, next - from);
-            if (line.size() > LONGEST) {
-                throw new IOException("line " + (count + 1) + " is longer than " + (LONGEST >> 20) + " MiB");
+            line.write(buffer, from, next - from);
+            if (line.size() > MAX_LINE_BYTES) {
+                throw new IOException("line " + (count + 1) + " is longer than " + (MAX_LINE_BYTES >> 20) + " MiB");
             }
             if (next < end) {
-                afterReturn = portion[next++] == '\r';
+                afterReturn = buffer[next++] == '\r';
                 count++;
                 return line.toByteArray();
             }
@@ -47,17 +47,17 @@ public final class Lines {
         return line.size() == 0 ? null : line.toByteArray();
     }
 
-    /** Has at least one byte at {@link #next}, which is not the second half of a line's end; false at the end of the input. */
+    /** Makes a byte available at {@link #next}, skipping the LF of a CRLF. Returns false at the end of the input. */
     private boolean fill() throws IOException {
         while (true) {
             if (next == end) {
                 next = 0;
-                end = Math.max(0, in.read(portion));
+                end = Math.max(0, in.read(buffer));
                 if (end == 0) {
                     return false;
                 }
             }
-            if (!afterReturn || portion[next] != '\n') {
+            if (!afterReturn || buffer[next] != '\n') {
                 afterReturn = false;
                 return true;
             }

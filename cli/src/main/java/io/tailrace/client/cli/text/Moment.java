@@ -15,10 +15,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A place in time as people write it: {@code earliest}, {@code 10m}, {@code yesterday}, {@code 2026-12-20}, {@code 18:30}. */
+/**
+ * Parses points in time, such as {@code earliest}, {@code 10m}, {@code yesterday}, {@code 2026-12-20}, {@code 18:30}.
+ */
 public final class Moment {
 
-    /** As in Kafka's ListOffsets. */
+    /** The special timestamps of Kafka's ListOffsets. */
     public static final long EARLIEST = -2;
 
     public static final long LATEST = -1;
@@ -36,16 +38,20 @@ public final class Moment {
 
     private Moment() {}
 
-    /** As {@link #parse(String, ZonedDateTime)} now and here. To find out where that is takes longer than a short command: only a date has it done. */
+    /**
+     * Parses relative to the current time and zone. It avoids loading the zone for earliest and latest, because that is
+     * slow.
+     */
     public static long parse(String written) {
         OptionalLong end = end(written.strip().toLowerCase(Locale.ROOT));
         return end.isPresent() ? end.getAsLong() : parse(written, ZonedDateTime.now());
     }
 
     /**
-     * Milliseconds since the epoch, {@link #EARLIEST} or {@link #LATEST}. Days begin in the zone of {@code now}, unless another is written.
+     * Returns milliseconds since the epoch, {@link #EARLIEST} or {@link #LATEST}. Dates use the zone of {@code now}
+     * unless they name one.
      *
-     * @throws IllegalArgumentException if it is none of these, with what would be
+     * @throws IllegalArgumentException if the text is invalid; the message lists the valid forms
      */
     public static long parse(String written, ZonedDateTime now) {
         String text = written.strip().toLowerCase(Locale.ROOT);
@@ -60,7 +66,8 @@ public final class Moment {
                 default -> date(text, now);
             };
         } catch (DateTimeException impossible) {
-            throw new IllegalArgumentException("'" + written + "' is no date: " + impossible.getMessage(), impossible);
+            throw new IllegalArgumentException(
+                    "'" + written + "' is not a valid date: " + impossible.getMessage(), impossible);
         } catch (ArithmeticException | NumberFormatException far) {
             throw new IllegalArgumentException("'" + written + "' is too long ago", far);
         }
@@ -94,8 +101,7 @@ public final class Moment {
             return at(now.toLocalDate(), text, now.getZone());
         }
         if (SLASHES.matcher(text).matches()) {
-            throw new IllegalArgumentException(
-                    "'" + text + "' may be one of two days: write the year first, as in 2026-12-20");
+            throw new IllegalArgumentException("'" + text + "' is ambiguous: write the year first, as in 2026-12-20");
         }
         throw new IllegalArgumentException("'" + text + "' is none of " + FORMS);
     }
@@ -114,7 +120,7 @@ public final class Moment {
         }
         Matcher parts = TIME.matcher(time.strip());
         if (!parts.matches()) {
-            throw new IllegalArgumentException("'" + time + "' is no time of day, such as 18:00 or 18:00:30Z");
+            throw new IllegalArgumentException("'" + time + "' is not a time of day, such as 18:00 or 18:00:30Z");
         }
         String fraction = parts.group(4) == null ? "" : parts.group(4);
         LocalTime of = LocalTime.of(
@@ -129,7 +135,7 @@ public final class Moment {
         return Math.max(0, instant.toEpochMilli());
     }
 
-    /** A length of time such as {@code 90s}, {@code 1h30m} or {@code 2 weeks}; empty if it is none. */
+    /** Parses a duration such as {@code 90s}, {@code 1h30m} or {@code 2 weeks}. Returns empty for other text. */
     public static OptionalLong ageMs(String text) {
         Matcher part = AGE.matcher(text.strip().toLowerCase(Locale.ROOT));
         double sum = 0;

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Rows for people, in columns that are as wide as they have to be, or for programs, as JSON. */
+/** Rows that are printed as aligned text or as JSON. */
 public final class Table {
 
     private final List<String> titles;
@@ -20,7 +20,7 @@ public final class Table {
         this.titles = List.of(titles);
     }
 
-    /** Nothing is a dash for people, and null for programs. */
+    /** Adds a row. A null cell is a dash in text, and null in JSON. */
     public void row(@Nullable Object... cells) {
         List<@Nullable Object> row = new ArrayList<>(cells.length);
         for (Object cell : cells) {
@@ -33,7 +33,7 @@ public final class Table {
         return rows.isEmpty();
     }
 
-    /** An array of objects, one a line. */
+    /** Returns a JSON array with one object per line. */
     public String json() {
         return rows.stream()
                 .map(row -> {
@@ -46,7 +46,7 @@ public final class Table {
                 .collect(Collectors.joining(",\n", "[", "]\n"));
     }
 
-    /** {@code NOT IN SYNC} is {@code notInSync}. */
+    /** Converts a title to a field name: {@code NOT IN SYNC} becomes {@code notInSync}. */
     private static String name(String title) {
         String[] words = title.toLowerCase(Locale.ROOT).split(" ");
         StringBuilder name = new StringBuilder(words[0]);

@@ -11,14 +11,14 @@ import java.io.InputStreamReader;
 import java.io.PushbackInputStream;
 import java.nio.charset.Charset;
 
-/** Text as editors and consoles save it, as UTF-8: what is UTF-16 is converted, a byte-order mark goes, and whatever else there is stays as it is. */
+/** Converts UTF-16 input to UTF-8 and removes a byte-order mark. Any other input passes through unchanged. */
 public final class Utf8Input extends InputStream {
 
-    private static final int MARK = 4;
-    private static final int PORTION = 16 << 10;
+    private static final int MAX_MARK_BYTES = 4;
+    private static final int BUFFER_CHARS = 16 << 10;
 
     private final InputStreamReader text;
-    private final char[] chars = new char[PORTION];
+    private final char[] chars = new char[BUFFER_CHARS];
     private byte[] bytes = new byte[0];
     private int at;
     private int kept;
@@ -27,13 +27,16 @@ public final class Utf8Input extends InputStream {
         this.text = new InputStreamReader(in, charset);
     }
 
-    /** Reads the first characters, and waits for them; but never for more than there may be of a mark. */
+    /**
+     * Detects the encoding from the first bytes. It blocks only while they could still indicate a byte-order mark or
+     * UTF-16.
+     */
     public static InputStream of(InputStream raw) throws IOException {
-        PushbackInputStream in = new PushbackInputStream(raw, MARK);
-        byte[] first = new byte[MARK];
+        PushbackInputStream in = new PushbackInputStream(raw, MAX_MARK_BYTES);
+        byte[] first = new byte[MAX_MARK_BYTES];
         int count = 0;
-        // One byte at a time, and no more than a mark may have, so that a short typed line is not held back.
-        while (count < MARK && (count == 0 || in.available() > 0 || mayBeMarked(first, count))) {
+        // Read one byte at a time, so that a short typed line is not delayed.
+        while (count < MAX_MARK_BYTES && (count == 0 || in.available() > 0 || mayBeMarked(first, count))) {
             int read = in.read(first, count, 1);
             if (read < 0) {
                 break;
@@ -51,11 +54,13 @@ public final class Utf8Input extends InputStream {
             return new Utf8Input(in, b0 == 0xFF ? UTF_16LE : UTF_16BE);
         }
         in.unread(first, 0, count);
-        // Without a mark: letters of the alphabet are every second byte then.
-        if (count == MARK && b0 != 0 && b1 == 0 && first[2] != 0 && first[3] == 0) {
+        // Without a mark, ASCII text in UTF-16 has a zero in every second byte.
+        if (count == MAX_MARK_BYTES && b0 != 0 && b1 == 0 && first[2] != 0 && first[3] == 0) {
             return new Utf8Input(in, UTF_16LE);
         }
-        return count == MARK && b0 == 0 && b1 != 0 && first[2] == 0 && first[3] != 0 ? new Utf8Input(in, UTF_16BE) : in;
+        return count == MAX_MARK_BYTES && b0 == 0 && b1 != 0 && first[2] == 0 && first[3] != 0
+                ? new Utf8Input(in, UTF_16BE)
+                : in;
     }
 
     private static boolean mayBeMarked(byte[] first, int count) {
@@ -81,7 +86,7 @@ public final class Utf8Input extends InputStream {
                 return -1;
             }
             int count = kept + Math.max(0, read);
-            // Half a pair waits for the other half.
+            // Keep a high surrogate until its low surrogate arrives.
             kept = read >= 0 && Character.isHighSurrogate(chars[count - 1]) ? 1 : 0;
             bytes = new String(chars, 0, count - kept).getBytes(UTF_8);
             at = 0;

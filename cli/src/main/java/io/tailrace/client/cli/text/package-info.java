@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Text as people write and read it: dates, sizes, lines of files, tables, JSON. Pure. */
+/** Parses and formats text for users: dates, sizes, lines, tables and JSON. */
 @NullMarked
 package io.tailrace.client.cli.text;
 

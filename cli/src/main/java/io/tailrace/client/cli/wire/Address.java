@@ -4,12 +4,12 @@ package io.tailrace.client.cli.wire;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a broker listens. */
+/** The host and port of a broker. */
 public record Address(String host, int port) {
 
     private static final int KAFKA_PORT = 9092;
 
-    /** Reads {@code host:port,host:port}. Without a port it is Kafka's usual one; addresses of IPv6 are in brackets if they have one. */
+    /** Parses {@code host:port,host:port}. The default port is 9092. An IPv6 address with a port needs brackets. */
     public static List<Address> list(String written) {
         List<Address> addresses = new ArrayList<>();
         for (String one : written.split(",")) {
@@ -42,11 +42,11 @@ public record Address(String host, int port) {
             if (port > 0 && port < 1 << 16) {
                 return port;
             }
-        } catch (NumberFormatException notOne) {
-            // Said below.
+        } catch (NumberFormatException invalid) {
+            // Reported below.
         }
         throw new CommandException(
-                "'" + digits + "' in '" + written + "' is no port; write the broker as localhost:9092");
+                "'" + digits + "' in '" + written + "' is not a valid port; write the broker as localhost:9092");
     }
 
     @Override

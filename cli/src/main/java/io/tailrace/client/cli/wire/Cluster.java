@@ -26,7 +26,7 @@ public final class Cluster implements AutoCloseable {
     private final List<Address> bootstrap;
     private final Security security;
 
-    /** By address, as text: a record's own hash code takes the JVM longer to make than the request. */
+    /** Keyed by the address as text, because bootstrapping a record's hashCode takes longer than a request. */
     private final Map<String, Link> links = new HashMap<>();
 
     private final Map<Integer, Address> nodes = new TreeMap<>();
@@ -37,20 +37,23 @@ public final class Cluster implements AutoCloseable {
         this.security = security;
     }
 
-    /** Asks the first of the configured brokers that answers. Brokers forward requests that only the controller can serve. */
+    /**
+     * Sends a request to the first bootstrap broker that responds. Brokers forward requests that only the controller
+     * can serve.
+     */
     public <R extends ApiMessage> R any(ApiMessage request, R answer) {
         CommandException first = null;
         for (Address address : bootstrap) {
             try {
                 return ask(address, request, answer);
-            } catch (CommandException trouble) {
-                first = first == null ? trouble : first;
+            } catch (CommandException error) {
+                first = first == null ? error : first;
             }
         }
         throw first == null ? new CommandException("no broker is named") : first;
     }
 
-    /** Asks one node. */
+    /** Sends a request to one node. */
     public <R extends ApiMessage> R node(int id, ApiMessage request, R answer) {
         if (nodes.isEmpty()) {
             topics(List.of());
@@ -61,25 +64,25 @@ public final class Cluster implements AutoCloseable {
         }
         try {
             return ask(address, request, answer);
-        } catch (CommandException trouble) {
-            // Others may take over from a node that is gone.
-            boolean isGone = trouble.getCause() instanceof ConnectException
-                    || trouble.getCause() instanceof SocketTimeoutException;
-            // The address is the broker's own word, so that --server does not help.
+        } catch (CommandException error) {
+            // Retriable, because another node may take over.
+            boolean isGone =
+                    error.getCause() instanceof ConnectException || error.getCause() instanceof SocketTimeoutException;
+            // This is the broker's advertised address, so --server would not help.
             String sentence = bootstrap.contains(address)
-                    ? trouble.getMessage()
+                    ? error.getMessage()
                     : "node %d says it is at %s, but %s (see advertised.listeners)"
-                            .formatted(id, address, trouble.getMessage().replaceFirst(";.*", ""));
-            throw new CommandException(sentence, trouble.getCause(), isGone || trouble.isPassing());
+                            .formatted(id, address, error.getMessage().replaceFirst(";.*", ""));
+            throw new CommandException(sentence, error.getCause(), isGone || error.isPassing());
         }
     }
 
-    /** Asks the coordinator of a group. */
+    /** Sends a request to a group's coordinator. */
     public <R extends ApiMessage> R coordinator(String group, ApiMessage request, R answer) {
         return node(coordinator(group), request, answer);
     }
 
-    /** The node that keeps the offsets of a group. */
+    /** Returns the id of a group's coordinator. */
     public int coordinator(String group) {
         return Retry.with(() -> {
             Coordinator found = findCoordinator(group);
@@ -110,7 +113,7 @@ public final class Cluster implements AutoCloseable {
                 .setPort(found.port());
     }
 
-    /** What there is of these topics, or of all for null. Creates none. */
+    /** Returns the metadata of these topics, or of all topics for null. It creates none. */
     public MetadataResponseData topics(@Nullable Collection<String> names) {
         return topics(names, false);
     }
@@ -128,7 +131,7 @@ public final class Cluster implements AutoCloseable {
         return answer;
     }
 
-    /** Ids of all nodes, in order. */
+    /** Returns the ids of all nodes, ascending. */
     public List<Integer> nodes() {
         if (nodes.isEmpty()) {
             topics(List.of());
@@ -155,7 +158,7 @@ public final class Cluster implements AutoCloseable {
         } catch (ConnectionLost lost) {
             throw isNew && security.login().isEmpty()
                     ? new CommandException(
-                            address + " closed the connection at the first question; if it asks for a login, add"
+                            address + " closed the connection at the first request; if it requires a login, add"
                                     + " --login NAME:PASSWORD",
                             lost)
                     : new CommandException(lost.getMessage() + "; its log may say why", lost, true);

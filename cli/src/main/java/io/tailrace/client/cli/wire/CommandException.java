@@ -19,17 +19,17 @@ public final class CommandException extends RuntimeException {
         this(sentence, cause, false);
     }
 
-    /** @param isPassing whether it may go well a moment later */
+    /** @param isPassing whether a retry may succeed */
     CommandException(String sentence, @Nullable Throwable cause, boolean isPassing) {
         super(sentence, cause, false, false);
         this.isPassing = isPassing;
     }
 
-    /** What a broker refused, in its words if it has any. */
+    /** Returns the exception for an error code, with the broker's message if there is one. */
     public static CommandException refused(String what, short code, @Nullable String brokerMessage) {
         Errors error = Errors.forCode(code);
         String why = brokerMessage == null || brokerMessage.isBlank() ? error.message() : brokerMessage.strip();
-        // Brokers mostly name it themselves.
+        // The broker's message usually names the resource already.
         String name = what.substring(what.indexOf(' ') + 1);
         return new CommandException(
                 (why.contains(name) ? why : what + ": " + why) + (why.contains("more nodes") ? "" : nextStep(error)),
@@ -37,7 +37,7 @@ public final class CommandException extends RuntimeException {
                 error.exception() instanceof RetriableException);
     }
 
-    /** Throws what a broker refused, if it did. */
+    /** Throws if {@code code} is an error. */
     public static void check(String what, short code, @Nullable String brokerMessage) {
         if (code != 0) {
             throw refused(what, code, brokerMessage);
@@ -49,7 +49,7 @@ public final class CommandException extends RuntimeException {
         return Objects.requireNonNull(super.getMessage());
     }
 
-    /** Whether it may go well a moment later. */
+    /** Returns true if a retry may succeed. */
     public boolean isPassing() {
         return isPassing;
     }
@@ -62,7 +62,7 @@ public final class CommandException extends RuntimeException {
                     TRANSACTIONAL_ID_AUTHORIZATION_FAILED ->
                 " Log in as a user with that permission (--login NAME), or have it allowed with tailrace rules allow.";
             case INVALID_REPLICATION_FACTOR -> " Use --replicas 1, or start more nodes.";
-            case INVALID_CONFIG -> " (tailrace topics config TOPIC --all shows all there are)";
+            case INVALID_CONFIG -> " (tailrace topics config TOPIC --all lists all settings)";
             case SECURITY_DISABLED ->
                 " Start the brokers with authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer.";
             case NON_EMPTY_GROUP, GROUP_SUBSCRIBED_TO_TOPIC -> " Stop its members first.";

@@ -11,10 +11,10 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import javax.net.ssl.SSLException;
 
-/** Connects, or says why that does not work. */
+/** Opens connections, and explains connection failures to the user. */
 final class Dial {
 
-    private static final int CONNECT_MS = 5_000;
+    private static final int CONNECT_TIMEOUT_MS = 5_000;
 
     private Dial() {}
 
@@ -22,19 +22,19 @@ final class Dial {
         try {
             Socket socket = connect(to);
             socket.setTcpNoDelay(true);
-            return security.isEncrypted() ? security.encrypt(socket, to, CONNECT_MS) : socket;
+            return security.isEncrypted() ? security.encrypt(socket, to, CONNECT_TIMEOUT_MS) : socket;
         } catch (IOException failure) {
-            throw trouble(to, failure);
+            throw toCommandException(to, failure);
         }
     }
 
-    /** The first address of the host that accepts the connection: localhost has two. */
+    /** Tries each address of the host in turn; localhost has two. */
     private static Socket connect(Address to) throws IOException {
         IOException first = null;
         for (InetAddress address : Names.resolve(to.host())) {
-            Socket socket = new Socket(Proxy.NO_PROXY); // as Kafka's clients do; the others read files first
+            Socket socket = new Socket(Proxy.NO_PROXY); // as in Kafka's clients; the default proxy selector reads files
             try {
-                socket.connect(new InetSocketAddress(address, to.port()), CONNECT_MS);
+                socket.connect(new InetSocketAddress(address, to.port()), CONNECT_TIMEOUT_MS);
                 return socket;
             } catch (IOException refused) {
                 socket.close();
@@ -44,7 +44,7 @@ final class Dial {
         throw first == null ? new UnknownHostException(to.host()) : first;
     }
 
-    static CommandException trouble(Address at, IOException failure) {
+    static CommandException toCommandException(Address at, IOException failure) {
         if (failure instanceof UnknownHostException) {
             return new CommandException(
                     "there is no host " + at.host() + "; name a broker with --server HOST:PORT", failure);
@@ -78,14 +78,14 @@ final class Dial {
         }
         if (why.contains("PKIX") || why.contains("trustAnchors")) {
             return "the certificate of " + at
-                    + " is signed by nobody this machine trusts; add -X ssl.truststore.type=PEM -X"
+                    + " is not trusted by this machine; add -X ssl.truststore.type=PEM -X"
                     + " ssl.truststore.location=FILE";
         }
         if (why.contains("No subject alternative") || why.contains("No name matching")) {
             return "the certificate of " + at + " is for another name: " + why;
         }
         return why.contains("certificate_required") || why.contains("bad_certificate")
-                ? at + " wants a certificate of yours; name its file with -X ssl.keystore.location=FILE"
+                ? at + " requires a client certificate; name its file with -X ssl.keystore.location=FILE"
                 : "no TLS with " + at + ": " + why;
     }
 }

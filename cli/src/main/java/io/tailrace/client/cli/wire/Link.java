@@ -26,14 +26,14 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.jspecify.annotations.Nullable;
 
-/** One connection to a broker: a request, then its answer. */
+/** A blocking connection to a broker, with one request in flight. */
 final class Link implements AutoCloseable {
 
-    private static final int FIRST_ANSWER_MS = 10_000;
-    private static final int ANSWER_MS = 30_000;
-    private static final int LONGEST_ANSWER = 256 << 20;
+    private static final int HANDSHAKE_TIMEOUT_MS = 10_000;
+    private static final int REQUEST_TIMEOUT_MS = 30_000;
+    private static final int MAX_RESPONSE_BYTES = 256 << 20;
 
-    /** What TLS and HTTP answer to a request of Kafka's, read as its length. */
+    /** The first bytes of a TLS alert and of an HTTP response, as they appear in the length field. */
     private static final int TLS_ALERT = 0x1503;
 
     private static final int HTTP = 0x48545450;
@@ -53,23 +53,23 @@ final class Link implements AutoCloseable {
         this.out = socket.getOutputStream();
     }
 
-    /** Connected, and known to the broker if there is a login. */
+    /** Connects, and authenticates if a login is configured. */
     static Link open(Address address, Security security) {
         Login login = security.login().orElse(null);
         if (login == null || !login.mechanism().equals(Security.ANY_MECHANISM)) {
             return open(address, security, login);
         }
-        // Users have passwords for some mechanisms, and brokers take some. The password itself is shown only to one
-        // that takes no other.
+        // The user may have credentials for only one mechanism. Use PLAIN only if the broker has no SCRAM, because it
+        // sends the password.
         CommandException refused = null;
         for (String mechanism : List.of("SCRAM-SHA-512", "SCRAM-SHA-256")) {
             try {
                 return open(address, security, new Login(mechanism, login.user(), login.password()));
-            } catch (CommandException trouble) {
-                if (trouble.getCause() instanceof SaslAuthenticationException) {
-                    refused = trouble;
-                } else if (!(trouble.getCause() instanceof UnsupportedSaslMechanismException)) {
-                    throw trouble;
+            } catch (CommandException error) {
+                if (error.getCause() instanceof SaslAuthenticationException) {
+                    refused = error;
+                } else if (!(error.getCause() instanceof UnsupportedSaslMechanismException)) {
+                    throw error;
                 }
             }
         }
@@ -82,46 +82,46 @@ final class Link implements AutoCloseable {
     private static Link open(Address address, Security security, @Nullable Login login) {
         Socket socket = Dial.connect(address, security);
         try {
-            socket.setSoTimeout(FIRST_ANSWER_MS);
+            socket.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
             Link link = new Link(address, socket);
-            link.greet();
+            link.fetchApiVersions();
             if (login != null) {
                 new SaslDialogue(link, login).run();
                 link.mechanism = login.mechanism();
             }
-            link.socket.setSoTimeout(ANSWER_MS);
+            link.socket.setSoTimeout(REQUEST_TIMEOUT_MS);
             return link;
         } catch (ConnectionLost lost) {
             close(socket);
             throw new CommandException(lost.getMessage() + " while logging in; its log may say why", lost);
         } catch (IOException failure) {
             close(socket);
-            throw Dial.trouble(address, failure);
+            throw Dial.toCommandException(address, failure);
         } catch (RuntimeException refused) {
             close(socket);
             throw refused;
         }
     }
 
-    private void greet() throws IOException {
+    private void fetchApiVersions() throws IOException {
         ApiVersionsResponseData answer = new ApiVersionsResponseData();
         try {
             send(new ApiVersionsRequestData(), (short) 0);
             read(answer, (short) 18, (short) 0);
         } catch (SocketTimeoutException silent) {
             throw new CommandException(
-                    address + " accepts connections and says nothing; is it a broker, and is it well? Check its log",
+                    address + " accepts connections but does not respond; check that it is a broker, and see its log",
                     silent);
         } catch (EOFException closed) {
             throw new CommandException(
                     address
-                            + " closed the connection at once; it may still be starting. If it wants TLS, add --tls; else see its log",
+                            + " closed the connection at once; it may still be starting. If it requires TLS, add --tls; else see its log",
                     closed);
         }
         answer.apiKeys().forEach(api -> known.put(api.apiKey(), api));
     }
 
-    /** Asks, in the newest version that both sides know, and fills in the answer. */
+    /** Sends a request in the newest version that both sides support, and reads the response into {@code answer}. */
     <R extends ApiMessage> R ask(ApiMessage request, R answer) {
         try {
             short version = send(request);
@@ -132,14 +132,15 @@ final class Link implements AutoCloseable {
         } catch (SocketTimeoutException silent) {
             close();
             throw new CommandException(
-                    "no answer from " + address + " in " + ANSWER_MS / 1000 + " s; its log may say why", silent);
+                    "no answer from " + address + " in " + REQUEST_TIMEOUT_MS / 1000 + " s; its log may say why",
+                    silent);
         } catch (IOException lost) {
             close();
             throw new ConnectionLost("the connection to " + address + " broke: " + lost.getMessage(), lost);
         }
     }
 
-    /** The SASL mechanism of the login, if there was one. */
+    /** Returns the SASL mechanism of the login, if there was one. */
     @Nullable
     String mechanism() {
         return mechanism;
@@ -187,13 +188,13 @@ final class Link implements AutoCloseable {
     private <R extends ApiMessage> R read(R answer, short api, short version) throws IOException {
         int size = in.readInt();
         if (size >>> 16 == TLS_ALERT) {
-            throw new CommandException(address + " wants TLS: add --tls");
+            throw new CommandException(address + " requires TLS: add --tls");
         }
         if (size == HTTP) {
             throw new CommandException(
                     address + " is a web server; brokers of Kafka's protocol mostly listen on port 9092");
         }
-        if (size <= 0 || size > LONGEST_ANSWER) {
+        if (size <= 0 || size > MAX_RESPONSE_BYTES) {
             throw new CommandException(address + " does not speak Kafka's protocol; name a broker with --server");
         }
         byte[] bytes = new byte[size];
@@ -214,7 +215,7 @@ final class Link implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException alreadyGone) {
-            // Which is what was wanted.
+            // The socket is unusable either way.
         }
     }
 }

@@ -4,7 +4,7 @@ package io.tailrace.client.cli.wire;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
-/** Finds the addresses of hosts without what Java does beside: that is more work than all the rest of a short command. */
+/** Resolves host names without the JDK's search for resolver providers, which would dominate a short command. */
 final class Names {
 
     private static final byte[] LOOPBACK_4 = {127, 0, 0, 1};
@@ -19,7 +19,7 @@ final class Names {
                 InetAddress.getByAddress(host, LOOPBACK_4), InetAddress.getByAddress(host, LOOPBACK_6)
             };
         }
-        // The first time, Java looks for a resolver in all jars of the context's class loader. There is none in ours.
+        // The first lookup scans all jars of the context class loader for a resolver. Ours have none.
         Thread thread = Thread.currentThread();
         ClassLoader ours = thread.getContextClassLoader();
         thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());

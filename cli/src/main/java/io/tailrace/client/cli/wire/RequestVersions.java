@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.wire;
 
-/** Of the requests that commands send. kafka-clients' own table would load the messages of all requests there are. */
+/** The versions of the requests that commands send. The table of kafka-clients would load every message class. */
 final class RequestVersions {
 
     private static final int NEVER = Short.MAX_VALUE;
 
-    /** Key, newest version that commands fill in, first version with tagged fields in its header. */
+    /** Each row has the API key, the newest version that commands support, and the first flexible version. */
     private static final int[][] TABLE = {
-        {0, 12, 9}, // Produce; from 13 on topics go by their ids
-        {1, 12, 12}, // Fetch; as Produce
+        {0, 12, 9}, // Produce; version 13 uses topic ids
+        {1, 12, 12}, // Fetch; version 13 uses topic ids
         {2, 7, 6}, // ListOffsets
         {3, 12, 9}, // Metadata
         {8, 9, 8}, // OffsetCommit
@@ -41,7 +41,7 @@ final class RequestVersions {
         {50, 0, 0}, // DescribeUserScramCredentials
         {51, 0, 0}, // AlterUserScramCredentials
         {55, 2, 0}, // DescribeQuorum
-        {60, 2, 0}, // DescribeCluster; before 2 without nodes that are down
+        {60, 2, 0}, // DescribeCluster; fenced nodes need version 2
         {69, 1, 0}, // ConsumerGroupDescribe
         {77, 1, 0}, // ShareGroupDescribe
         {90, 1, 0}, // DescribeShareGroupOffsets
@@ -54,7 +54,7 @@ final class RequestVersions {
         return (short) row(api)[1];
     }
 
-    /** Of the header of a request; that of its answer is one less. */
+    /** Returns the request header's version. The response header's version is one less. */
     static short header(short api, short version) {
         return (short) (version >= row(api)[2] ? 2 : 1);
     }

@@ -5,30 +5,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** For what goes well a moment later: an election, a coordinator that reads its log. */
+/** Retries after transient errors, such as a leader election or a loading coordinator. */
 public final class Retry {
 
-    private static final long FIRST_PAUSE_MS = 20;
-    private static final long LONGEST_PAUSE_MS = 500;
+    private static final long INITIAL_BACKOFF_MS = 20;
+    private static final long MAX_BACKOFF_MS = 500;
 
     /** Longer than an election, and as long as a user should wait without output. */
-    private static final long LIMIT_MS = 8_000;
+    private static final long TIMEOUT_MS = 8_000;
 
     private Retry() {}
 
-    /** Tries until it succeeds, fails for good, or has taken too long; then throws the last reason. */
+    /**
+     * Retries with backoff until the attempt succeeds. Throws a non-retriable failure, or the last one at the timeout.
+     */
     public static <T> T with(Supplier<T> attempt) {
-        return with(LIMIT_MS, attempt);
+        return with(TIMEOUT_MS, attempt);
     }
 
     public static <T> T with(long limitMs, Supplier<T> attempt) {
         long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMs);
-        for (long pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * pauseMs)) {
+        for (long pauseMs = INITIAL_BACKOFF_MS; ; pauseMs = Math.min(MAX_BACKOFF_MS, 2 * pauseMs)) {
             try {
                 return attempt.get();
-            } catch (CommandException trouble) {
-                if (!trouble.isPassing() || System.nanoTime() > deadlineNs) {
-                    throw trouble;
+            } catch (CommandException error) {
+                if (!error.isPassing() || System.nanoTime() > deadlineNs) {
+                    throw error;
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
             }

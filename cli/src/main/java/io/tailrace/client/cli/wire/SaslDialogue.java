@@ -31,12 +31,12 @@ final class SaslDialogue {
         this.login = login;
     }
 
-    /** Fails unless the broker is convinced. */
+    /** Authenticates, or throws if the broker rejects the login. */
     void run() {
         String mechanism = login.mechanism();
-        agree(mechanism);
+        handshake(mechanism);
         if (mechanism.equals("PLAIN")) {
-            show(("\0" + login.user() + "\0" + login.password()).getBytes(UTF_8));
+            exchange(("\0" + login.user() + "\0" + login.password()).getBytes(UTF_8));
             return;
         }
         try {
@@ -47,23 +47,23 @@ final class SaslDialogue {
                 if (client.isComplete()) {
                     return;
                 }
-                challenge = show(token);
+                challenge = exchange(token);
             }
         } catch (SaslException | NoSuchAlgorithmException failure) {
             throw new CommandException("the login as " + login.user() + " failed: " + failure.getMessage(), failure);
         }
     }
 
-    private void agree(String mechanism) {
+    private void handshake(String mechanism) {
         SaslHandshakeResponseData answer =
                 link.ask(new SaslHandshakeRequestData().setMechanism(mechanism), new SaslHandshakeResponseData());
         if (answer.errorCode() == Errors.ILLEGAL_SASL_STATE.code()) {
             throw new CommandException(
-                    "this broker asks for no login on that port; leave out --login (or security.protocol)");
+                    "this broker does not use SASL on that port; leave out --login (or security.protocol)");
         }
         if (answer.errorCode() != 0) {
             throw new CommandException(
-                    "the broker takes logins by " + String.join(", ", answer.mechanisms()) + ", not " + mechanism
+                    "the broker supports " + String.join(", ", answer.mechanisms()) + ", not " + mechanism
                             + "; choose one with -X sasl.mechanism=NAME",
                     new UnsupportedSaslMechanismException(mechanism));
         }
@@ -76,16 +76,16 @@ final class SaslDialogue {
             } else if (callback instanceof PasswordCallback it) {
                 it.setPassword(login.password().toCharArray());
             }
-            // Else extensions, for tokens that others gave out.
+            // The remaining callback asks for extensions, which only delegation tokens use.
         }
     }
 
-    private byte[] show(byte[] token) {
+    private byte[] exchange(byte[] token) {
         SaslAuthenticateResponseData answer =
                 link.ask(new SaslAuthenticateRequestData().setAuthBytes(token), new SaslAuthenticateResponseData());
         if (answer.errorCode() != 0) {
             throw new CommandException(
-                    "the broker does not let " + login.user() + " in: " + answer.errorMessage()
+                    "the broker rejected the login of " + login.user() + ": " + answer.errorMessage()
                             + "; check the name and the password",
                     new SaslAuthenticationException(answer.errorMessage()));
         }

@@ -16,10 +16,10 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/** What the properties of Kafka's clients say about TLS and logins. */
+/** The TLS and SASL settings from the properties of Kafka's clients. */
 public final class Security {
 
-    /** In place of a mechanism: the best that the broker takes. */
+    /** A placeholder mechanism that selects the best one that the broker supports. */
     public static final String ANY_MECHANISM = "ANY";
 
     private static final String PROTOCOL = "security.protocol";
@@ -65,7 +65,7 @@ public final class Security {
                     null);
             return context;
         } catch (GeneralSecurityException | IllegalArgumentException unusable) {
-            throw new CommandException("the settings for TLS are of no use: " + unusable.getMessage(), unusable);
+            throw new CommandException("the TLS settings are invalid: " + unusable.getMessage(), unusable);
         }
     }
 

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Words that are kept in a file: {@code @file} stands for them. In quotes they may have spaces; a line's rest after {@code #} is a comment. {@code @@x} is the word {@code @x}. */
+/**
+ * Replaces each {@code @file} argument with the words in that file. Quoted words may contain spaces, and {@code #}
+ * starts a comment. {@code @@x} is the literal word {@code @x}.
+ */
 public final class ArgumentFiles {
 
     private static final Pattern WORD = Pattern.compile("#.*|\"([^\"]*)\"|'([^']*)'|(\\S+)");

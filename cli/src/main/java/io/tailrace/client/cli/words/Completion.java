@@ -11,14 +11,15 @@ public final class Completion {
 
     private Completion() {}
 
-    /** For {@code bash}, {@code zsh} or {@code fish}. */
+    /** Returns the script for {@code bash}, {@code zsh} or {@code fish}. */
     public static String script(String shell, List<Verb> verbs, List<Option> common) {
         return switch (shell) {
             case "bash" -> bash(verbs, common);
-            // zsh runs functions that were written for bash.
+            // zsh can run bash completion functions.
             case "zsh" -> "autoload -U +X bashcompinit && bashcompinit\n" + bash(verbs, common);
             case "fish" -> fish(verbs, common);
-            default -> throw new MisuseException("completion is there for bash, zsh and fish, not for '" + shell + "'");
+            default ->
+                throw new MisuseException("completion is available for bash, zsh and fish, not for '" + shell + "'");
         };
     }
 

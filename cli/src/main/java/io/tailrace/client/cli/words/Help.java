@@ -4,14 +4,14 @@ package io.tailrace.client.cli.words;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Says what commands do, and what they take. */
+/** Formats help texts. */
 public final class Help {
 
     private static final int WIDTH = 100;
 
     private Help() {}
 
-    /** Of one command, and the others that begin with the same word. */
+    /** Returns the help of one command. A subject's default command also lists its subcommands. */
     public static String of(Verb verb, List<Verb> verbs, List<Option> common) {
         StringBuilder text = new StringBuilder();
         text.append("Usage: tailrace ").append(verb.name());
@@ -35,7 +35,7 @@ public final class Help {
                 .toString();
     }
 
-    /** For lists. */
+    /** Returns the first sentence of the description, for lists of commands. */
     public static String firstSentence(Verb verb) {
         int end = verb.about().indexOf(". ");
         return end < 0 ? verb.about() : verb.about().substring(0, end + 1);
@@ -51,7 +51,7 @@ public final class Help {
         return columns(rows);
     }
 
-    /** Two columns; what is too long for the first has a line of its own. */
+    /** Formats two columns. An overlong first cell gets its own line. */
     public static String columns(List<String[]> rows) {
         int left = rows.stream()
                         .mapToInt(row -> row[0].length())

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.words;
 
-/** The command line matches no command. */
+/** Thrown for invalid usage of a command. */
 public final class MisuseException extends RuntimeException {
 
     public MisuseException(String sentence) {

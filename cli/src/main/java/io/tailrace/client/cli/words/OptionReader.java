@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OptionReader {
 
-    /** @param options values by the last name of the option; of one without a value, its name */
+    /** @param options the values by canonical option name; a flag's value is its name */
     record Read(List<String> words, Map<String, List<String>> options) {}
 
     private final List<Option> known;
@@ -25,7 +25,7 @@ final class OptionReader {
         this.isLenient = isLenient;
     }
 
-    /** Passes over what it does not know. */
+    /** Returns a reader that skips unknown options. */
     static OptionReader lenient(List<Option> known) {
         return new OptionReader(known, true);
     }
@@ -52,7 +52,7 @@ final class OptionReader {
         return new Read(words, options);
     }
 
-    /** Web pages and word processors turn the hyphens of an option into a dash. */
+    /** Restores the hyphens of an option that a web page or word processor turned into a dash. */
     private String withHyphens(String word) {
         if (word.isEmpty() || word.charAt(0) < 0x2012) {
             return word;
@@ -62,7 +62,7 @@ final class OptionReader {
         return name.length() < word.length() && find(option.replaceFirst("=.*", "")) != null ? option : word;
     }
 
-    /** Whether the next word is its value. */
+    /** Parses one option. Returns true if it consumed the next word as its value. */
     private boolean option(String word, @Nullable String next, Map<String, List<String>> options) {
         int equals = word.indexOf('=');
         String name = equals < 0 ? word : word.substring(0, equals);

@@ -8,20 +8,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Finds the command in what was typed, with its options wherever they stand: before the command, after it, between its words. */
+/** Parses a command line. Options may appear before, between or after the words of the command. */
 public final class Parser {
 
     /**
-     * What was typed.
+     * A parsed command line.
      *
-     * @param words without the command itself
+     * @param words the positional arguments, without the command's name
      */
     public record Parsed(Verb verb, List<String> words, Map<String, List<String>> options) {}
 
     private static final Set<String> LISTS = Set.of("list", "ls");
 
-    /** What other tools call a command, with what it may be here. */
-    private static final Map<String, List<String>> ELSEWHERE = Map.of(
+    /** Maps verbs of other tools to their possible equivalents here. */
+    private static final Map<String, List<String>> VERB_ALIASES = Map.of(
             "add", List.of("create", "set"),
             "create", List.of("set"),
             "remove", List.of("delete"),
@@ -31,18 +31,18 @@ public final class Parser {
     private final List<Verb> verbs;
     private final List<Option> common;
 
-    /** @param verbs that begin with the same word */
+    /** @param verbs the commands of one subject */
     public Parser(List<Verb> verbs, List<Option> common) {
         this.verbs = verbs;
         this.common = common;
     }
 
-    /** What is no option; the first says what the command is about. */
+    /** Returns the words that are not options. The first is the subject. */
     public static List<String> words(List<String> typed, List<Option> common) {
         return OptionReader.lenient(common).read(typed).words();
     }
 
-    /** @throws MisuseException if it is not understood */
+    /** @throws MisuseException if the command line is invalid */
     public Parsed parse(List<String> typed) {
         List<Option> all = new ArrayList<>(common);
         verbs.forEach(verb -> all.addAll(verb.options()));
@@ -65,8 +65,8 @@ public final class Parser {
     }
 
     /**
-     * The command that a second word names, in the words of other tools too. A thing may be called like one of those: {@code topics rm} alone shows the
-     * topic rm.
+     * Returns the command that a second word names, including aliases from other tools. An alias needs a further
+     * argument, so {@code topics rm} alone describes the topic "rm".
      */
     private Optional<Verb> named(String word, boolean hasMore) {
         Optional<Verb> exact =
@@ -75,9 +75,9 @@ public final class Parser {
             return exact;
         }
         if (!hasMore) {
-            return LISTS.contains(word) ? plain().filter(verb -> verb.least() == 0) : Optional.empty();
+            return LISTS.contains(word) ? plain().filter(verb -> verb.minArguments() == 0) : Optional.empty();
         }
-        return ELSEWHERE.getOrDefault(word, List.of()).stream()
+        return VERB_ALIASES.getOrDefault(word, List.of()).stream()
                 .flatMap(name -> verbs.stream().filter(verb -> verb.second().equals(name)))
                 .findFirst();
     }
@@ -87,10 +87,10 @@ public final class Parser {
     }
 
     private void check(Verb verb, List<String> rest) {
-        if (rest.size() < verb.least()) {
+        if (rest.size() < verb.minArguments()) {
             throw new MisuseException("tailrace " + verb.name() + " needs " + verb.takes());
         }
-        if (rest.size() > verb.most()) {
+        if (rest.size() > verb.maxArguments()) {
             List<String> others = verbs.stream()
                     .map(Verb::second)
                     .filter(name -> !name.isEmpty())

@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A command as it was typed, and where it reads and writes.
+ * A parsed command with its environment and streams.
  *
- * @param words what is no option
- * @param options values by the last name of the option; of one without a value, its name
+ * @param words the positional arguments
+ * @param options the values by canonical option name; a flag's value is its name
  */
 public record TypedCommand(
         Verb verb,
@@ -28,7 +28,7 @@ public record TypedCommand(
         return words.get(index);
     }
 
-    /** From this word on. */
+    /** Returns the positional arguments from index {@code from} on. */
     public List<String> words(int from) {
         return words.subList(Math.min(from, words.size()), words.size());
     }
@@ -37,7 +37,7 @@ public record TypedCommand(
         return options.containsKey(option);
     }
 
-    /** The value; the last one if it was given more than once. */
+    /** Returns the option's last value, if any. */
     public Optional<String> value(String option) {
         List<String> all = all(option);
         return all.isEmpty() ? Optional.empty() : Optional.of(all.get(all.size() - 1));
@@ -55,12 +55,12 @@ public record TypedCommand(
     public static long number(String what, String value) {
         try {
             return Long.parseLong(value.strip().replace("_", ""));
-        } catch (NumberFormatException notOne) {
-            throw new MisuseException(what + " wants a number, not '" + value + "'");
+        } catch (NumberFormatException invalid) {
+            throw new MisuseException(what + " needs a number, not '" + value + "'");
         }
     }
 
-    /** Of an option that is {@code NAME=VALUE}, as often as it was given. */
+    /** Returns all values of a repeatable {@code NAME=VALUE} option. */
     public Map<String, String> pairs(String option) {
         return pairs(option, all(option));
     }
@@ -70,7 +70,7 @@ public record TypedCommand(
         for (String pair : written) {
             int equals = pair.indexOf('=');
             if (equals <= 0) {
-                throw new MisuseException(what + " wants NAME=VALUE, not '" + pair + "'");
+                throw new MisuseException(what + " needs NAME=VALUE, not '" + pair + "'");
             }
             pairs.put(pair.substring(0, equals), pair.substring(equals + 1));
         }

@@ -7,17 +7,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A command.
+ * The definition of a command.
  *
- * @param name as it is typed, such as {@code topics create}
- * @param takes what follows, such as {@code TOPIC [FILE]} or {@code GROUP...}
- * @param about what it does; the first sentence is in the list of commands
- * @param options besides those that all commands have
- * @param work what it does
+ * @param name the command's words, such as {@code topics create}
+ * @param takes its positional arguments, such as {@code TOPIC [FILE]} or {@code GROUP...}
+ * @param about its description; the list of commands shows the first sentence
+ * @param options its own options, without the common ones
+ * @param work its implementation
  */
 public record Verb(String name, String takes, String about, List<Option> options, Work work) {
 
-    /** The work of a command. Returns the exit code. */
+    /** Runs a command and returns the exit code. */
     @FunctionalInterface
     public interface Work {
         int run(TypedCommand call) throws Exception;
@@ -32,13 +32,13 @@ public record Verb(String name, String takes, String about, List<Option> options
         return space < 0 ? name : name.substring(0, space);
     }
 
-    /** The word after the first; empty for the command that has none. */
+    /** Returns the second word of the name, or an empty string. */
     public String second() {
         int space = name.indexOf(' ');
         return space < 0 ? "" : name.substring(space + 1);
     }
 
-    /** The option by which other tools name what comes first here: {@code --topic orders}. */
+    /** Returns the option that other tools use for the first argument, such as {@code --topic orders}. */
     Optional<Option> subject() {
         return Stream.of("topic", "group")
                 .filter(name -> words().findFirst()
@@ -48,11 +48,11 @@ public record Verb(String name, String takes, String about, List<Option> options
                 .findFirst();
     }
 
-    int least() {
+    int minArguments() {
         return (int) words().filter(word -> !word.startsWith("[")).count();
     }
 
-    int most() {
+    int maxArguments() {
         return takes.endsWith("...") || takes.endsWith("...]") ? Integer.MAX_VALUE : (int) words().count();
     }
 

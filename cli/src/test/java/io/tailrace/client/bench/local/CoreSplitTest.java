@@ -32,6 +32,6 @@ class CoreSplitTest {
     void tiesNothingWhereThereIsOneCore() {
         CoreSplit split = CoreSplit.of("", Set.of(0));
         assertThat(split.prefix()).isEmpty();
-        assertThat(split.told()).contains("nothing is tied");
+        assertThat(split.description()).contains("no CPU pinning");
     }
 }

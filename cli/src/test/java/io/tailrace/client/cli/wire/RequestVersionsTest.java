@@ -33,7 +33,7 @@ class RequestVersionsTest {
                 .containsExactly(new Address("::1", 9093))
                 .hasToString("[[::1]:9093]");
         assertThat(Address.list("::1")).containsExactly(new Address("::1", 9092));
-        assertThatThrownBy(() -> Address.list("a:b")).hasMessageContaining("is no port");
-        assertThatThrownBy(() -> Address.list("a:99999")).hasMessageContaining("is no port");
+        assertThatThrownBy(() -> Address.list("a:b")).hasMessageContaining("is not a valid port");
+        assertThatThrownBy(() -> Address.list("a:99999")).hasMessageContaining("is not a valid port");
     }
 }
