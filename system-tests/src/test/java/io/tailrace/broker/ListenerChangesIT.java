@@ -79,7 +79,7 @@ class ListenerChangesIT {
                     "PLAINTEXT:PLAINTEXT,SSL:PLAINTEXT");
             refused(
                     broker,
-                    "listener PLAINTEXT speaks PLAINTEXT",
+                    "listener PLAINTEXT uses PLAINTEXT",
                     "listener.security.protocol.map",
                     "PLAINTEXT:SASL_PLAINTEXT");
             refused(broker, "[advertised.listeners]", "advertised.listeners", own);

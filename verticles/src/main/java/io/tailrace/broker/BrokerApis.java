@@ -101,7 +101,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Which APIs a node serves, and what each of them needs. */
+/** Creates the Kafka API handlers of a node and wires their dependencies. */
 final class BrokerApis {
 
     private BrokerApis() {}

@@ -26,7 +26,10 @@ final class CertificateWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateWatch.class);
 
-    /** A file is read when it was the same for that long: it may be written in pieces. */
+    /**
+     * The polling interval. A file is reloaded only after it is unchanged for one interval, because it may be written
+     * in pieces.
+     */
     static final long INTERVAL_MS = 1_000;
 
     private static final String MISSING = "missing";
@@ -34,19 +37,21 @@ final class CertificateWatch {
     private final LiveConfig live;
     private final AtomicBoolean watching = new AtomicBoolean();
 
-    /** What was read, and what was there when it was looked at last, by file. */
+    /** The state of each file at the last reload, and at the last poll. */
     private Map<Path, String> read;
 
     private Map<Path, String> seen;
 
-    /** May wait for a disk. */
+    /** Reads file attributes, so it may block. */
     CertificateWatch(LiveConfig live) {
         this.live = live;
-        this.read = look(live.get());
+        this.read = fileStates(live.get());
         this.seen = read;
     }
 
-    /** Until Vert.x is closed. Nothing wakes a node for it while there is no certificate: one comes with a change of the configuration. */
+    /**
+     * Polls until Vert.x is closed. No timer runs while there is no certificate; a configuration change restarts it.
+     */
     void start(Vertx vertx) {
         live.onChange(changed -> watch(vertx));
         watch(vertx);
@@ -54,23 +59,23 @@ final class CertificateWatch {
 
     private void watch(Vertx vertx) {
         if (hasCertificates() && watching.compareAndSet(false, true)) {
-            lookLater(vertx);
+            schedulePoll(vertx);
         }
     }
 
-    private void lookLater(Vertx vertx) {
+    private void schedulePoll(Vertx vertx) {
         vertx.setTimer(INTERVAL_MS, due -> {
             if (!hasCertificates()) {
                 watching.set(false);
-                watch(vertx); // one may have come just now
+                watch(vertx); // a certificate may have been added just now
                 return;
             }
-            Future<Object> looked = vertx.executeBlocking(() -> {
+            Future<Object> polled = vertx.executeBlocking(() -> {
                 step();
                 return null;
             });
-            looked.onFailure(failure -> LOG.error("could not check whether certificates changed", failure))
-                    .onComplete(any -> lookLater(vertx));
+            polled.onFailure(failure -> LOG.error("could not check whether certificates changed", failure))
+                    .onComplete(any -> schedulePoll(vertx));
         });
     }
 
@@ -80,22 +85,22 @@ final class CertificateWatch {
     }
 
     private synchronized void step() {
-        Map<Path, String> there = look(live.get());
-        boolean isSettled = there.equals(seen);
-        seen = there;
-        if (!isSettled || there.equals(read)) {
+        Map<Path, String> current = fileStates(live.get());
+        boolean isSettled = current.equals(seen);
+        seen = current;
+        if (!isSettled || current.equals(read)) {
             return;
         }
-        read = there;
+        read = current;
         try {
             live.readFilesAgain();
-            LOG.info("reloaded certificates; files={}", there.keySet());
+            LOG.info("reloaded certificates; files={}", current.keySet());
         } catch (ConfigException unusable) {
-            LOG.warn("listeners go on with the certificates that they have: {}", unusable.getMessage());
+            LOG.warn("could not reload certificates; keeping the current ones: {}", unusable.getMessage());
         }
     }
 
-    private static Map<Path, String> look(BrokerConfig config) {
+    private static Map<Path, String> fileStates(BrokerConfig config) {
         Map<Path, String> files = new TreeMap<>();
         config.security().tls().values().forEach(tls -> tls.files().forEach(file -> files.put(file, state(file))));
         config.cluster().certificateFiles().forEach(file -> files.put(file, state(file)));

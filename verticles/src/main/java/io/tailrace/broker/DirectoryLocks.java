@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Holds the data directories against other nodes, of this process and of others. The system lets go of the locks when the process ends, however it ends: nothing has to be
- * cleaned up after a crash.
+ * Locks the data directories against other nodes, in this or another process. The operating system releases the locks
+ * when the process ends, so a crash needs no cleanup.
  */
 final class DirectoryLocks implements AutoCloseable {
 
@@ -26,9 +26,9 @@ final class DirectoryLocks implements AutoCloseable {
     private DirectoryLocks() {}
 
     /**
-     * Makes the directories if they are missing, and locks all of them or none.
+     * Creates missing directories, and locks all of them or none.
      *
-     * @throws IOException if one cannot be written, or another node has it; the message is written for the operator
+     * @throws IOException if a directory is not writable or is locked by another node; the message is for the operator
      */
     static DirectoryLocks take(List<Path> dirs) throws IOException {
         DirectoryLocks locks = new DirectoryLocks();
@@ -77,7 +77,7 @@ final class DirectoryLocks implements AutoCloseable {
             try {
                 channel.close();
             } catch (IOException gone) {
-                continue; // closing is all that was wanted
+                continue; // close the remaining channels anyway
             }
         }
     }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs when a data directory has too little space for producers, and when it has enough again. The log measures the space before
- * it appends. Safe from any thread.
+ * Logs when a data directory has too little space for producers, and when it has enough again. The log measures the
+ * space before it appends. Thread-safe.
  */
 final class DiskSpace {
 
@@ -27,7 +27,7 @@ final class DiskSpace {
         this.minFreeBytes = config.minFreeBytes();
     }
 
-    /** Takes a measurement of the free space. */
+    /** Records a measurement of the free space. */
     void seen(Path dir, long freeBytes) {
         boolean now = freeBytes < minFreeBytes;
         boolean before = Boolean.TRUE.equals(isShort.put(dir, now));
@@ -38,7 +38,7 @@ final class DiskSpace {
         }
     }
 
-    /** Looks at all directories, which may take time; what is wrong is said in sentences, one for each. */
+    /** Measures all directories, which may block. Returns a message for each one that is low on space. */
     List<String> look() {
         return dirs.stream()
                 .flatMap(dir -> {

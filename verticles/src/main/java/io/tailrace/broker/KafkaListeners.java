@@ -18,16 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listeners for Kafka clients: those of {@code listeners} at the start, and later those that are set at run time. A change
- * opens the new addresses, registers them with the cluster, and then closes the old ones after their open requests.
+ * The listeners for Kafka clients: those of {@code listeners} at the start, and later those that are set at run time. A
+ * change opens the new addresses, registers them with the cluster, and then closes the old ones after their open
+ * requests.
  *
- * <p>Any thread. One change is made after the other.
+ * <p>Thread-safe. Changes are applied one at a time.
  */
 final class KafkaListeners {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaListeners.class);
 
-    /** Until a port may be free, or a controller there. */
+    /** The delay before a failed change is retried, such as after a busy port or an unreachable controller. */
     private static final long RETRY_MS = 30_000;
 
     private final Vertx vertx;
@@ -58,7 +59,7 @@ final class KafkaListeners {
         this.announce = announce;
     }
 
-    /** Opens the listeners of the node's start. Fails if one address cannot be bound. */
+    /** Opens the initial listeners. Fails if an address cannot be bound. */
     Future<?> listen(List<ListenerAddress> atStart) {
         Future<?> listening = open(atStart);
         return listening.onSuccess(any -> {
@@ -132,14 +133,14 @@ final class KafkaListeners {
         return closed;
     }
 
-    /** The ports in use, by listener name. */
+    /** Returns the bound ports by listener name. */
     synchronized Map<String, Integer> ports() {
         Map<String, Integer> ports = new LinkedHashMap<>();
         open.forEach((address, it) -> ports.put(address.name(), it.port));
         return ports;
     }
 
-    /** Answers what is in hand, and closes all. */
+    /** Closes all listeners after their requests in flight are answered. */
     Future<Void> close() {
         synchronized (this) {
             closed = true;

@@ -9,20 +9,23 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.Optional;
 
-/** What changes between two values of {@code listeners}, and whether it can. */
+/** Validates run-time changes of {@code listeners}. */
 final class ListenerChanges {
 
     private ListenerChanges() {}
 
-    /** Why a node that listens at the first addresses cannot go over to the others. Tries their ports, so it may take a moment. */
+    /**
+     * Returns the reason why the node cannot switch to the new listeners, if any. It test-binds their ports, so it may
+     * block.
+     */
     static Optional<String> defect(ListenersConfig before, ListenersConfig after) {
         for (ListenerAddress address : after.bound()) {
             Optional<String> defect = before.bound().stream()
                     .filter(it -> it.name().equals(address.name())
                             && !it.securityProtocol().equals(address.securityProtocol()))
                     .findFirst()
-                    .map(it -> "listener " + it.name() + " speaks " + it.securityProtocol()
-                            + ", and that takes a restart to change; or open a listener of another name")
+                    .map(it -> "listener " + it.name() + " uses " + it.securityProtocol()
+                            + "; changing that needs a restart, or a listener with another name")
                     .or(() -> sharesPort(address, before.bound()) ? Optional.empty() : bindDefect(address));
             if (defect.isPresent()) {
                 return defect;
@@ -31,7 +34,7 @@ final class ListenerChanges {
         return Optional.empty();
     }
 
-    /** Whether an address cannot be listened on before one of these is closed. */
+    /** Returns true if one of the open listeners uses the address's port. */
     static boolean sharesPort(ListenerAddress address, List<ListenerAddress> open) {
         return address.port() != 0 && open.stream().anyMatch(it -> it.port() == address.port());
     }

@@ -10,7 +10,7 @@ import io.tailrace.broker.net.RequestRules;
 import io.tailrace.protocol.FrameLimits;
 import java.util.Optional;
 
-/** What an operator set for the network, as the listener takes it. */
+/** Converts the broker's network settings into a listener's configuration. */
 final class ListenerSettings {
 
     private ListenerSettings() {}
@@ -40,7 +40,7 @@ final class ListenerSettings {
         return address.host().isEmpty() ? "0.0.0.0" : address.host();
     }
 
-    /** How many connections, and for how long. */
+    /** Returns the connection limits and timeouts. */
     static ConnectionRules connections(BrokerConfig config) {
         NetworkConfig network = config.network();
         ConnectionRules usual = ConnectionRules.defaults();
@@ -53,7 +53,7 @@ final class ListenerSettings {
                 usual.authenticationMs());
     }
 
-    /** What was set, or as many connections as a quarter of the heap holds. */
+    /** Returns the configured limit, or by default as many connections as fit into a quarter of the heap. */
     private static int maxConnections(NetworkConfig network) {
         return network.maxConnections() == Integer.MAX_VALUE
                 ? ConnectionRules.mostFor(Runtime.getRuntime().maxMemory())

@@ -7,7 +7,7 @@ import io.tailrace.broker.net.ConnectionRules;
 import java.net.InetSocketAddress;
 import java.util.function.Supplier;
 
-/** Limits of connections as the node's configuration has them now. */
+/** Admits connections by the limits in the node's current configuration. */
 record LiveAdmission(Supplier<BrokerConfig> config, ConnectionAdmission rates) implements ConnectionAdmission {
 
     @Override

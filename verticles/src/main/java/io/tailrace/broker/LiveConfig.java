@@ -23,16 +23,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The current configuration of this node: its start-up settings, overridden by those set with Kafka's tools since. Components
- * that can change at run time read it here. Topic defaults and replica throttles are read from the cluster image instead.
+ * The current configuration of this node: its start-up settings, overridden by those set with Kafka's tools since.
+ * Components that can change at run time read it here. Topic defaults and replica throttles are read from the cluster
+ * image instead.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 final class LiveConfig implements Supplier<BrokerConfig> {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveConfig.class);
 
-    /** Read from the metadata by what copies replicas. */
+    /** Throttle keys, which replication reads directly from the metadata. */
     private static final Set<String> RATES = Set.of(
             "leader.replication.throttled.rate",
             "follower.replication.throttled.rate",
@@ -52,7 +53,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         this.atStart = atStart;
         this.metadata = metadata;
         this.now = atStart;
-        metadata.onChange(this::look);
+        metadata.onChange(this::onImage);
     }
 
     @Override
@@ -60,14 +61,17 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         return now;
     }
 
-    /** Reports each change, on a thread that may block. */
+    /** Registers a listener for changes. It is called on a worker thread. */
     void onChange(Consumer<BrokerConfig> listener) {
         listeners.add(listener);
     }
 
-    /** A key that was set again to the same counts as a change: the file that it names may be another. */
+    /**
+     * Reloads after any change of the broker configs. Setting a key to its old value counts too, because the file that
+     * it names may have changed.
+     */
     @SuppressWarnings("ReferenceEquality")
-    private synchronized void look(ClusterImage image) {
+    private synchronized void onImage(ClusterImage image) {
         if (image.brokerConfigs() == seen) {
             return;
         }
@@ -84,7 +88,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
                 .onFailure(failure -> LOG.error("could not apply settings that were changed at run time", failure));
     }
 
-    /** What counts at run time, if this is set on this node. */
+    /** Returns the dynamic settings in effect: the cluster-wide defaults, overridden by this node's {@code own}. */
     static Map<String, String> over(ClusterImage image, Map<String, String> own) {
         Map<String, String> set = new HashMap<>(image.configs(ConfigTarget.brokerDefaults()));
         set.putAll(own);
@@ -92,7 +96,7 @@ final class LiveConfig implements Supplier<BrokerConfig> {
         return set;
     }
 
-    /** Whether this node could go on if all of this were set on it. */
+    /** Validates a proposed set of dynamic settings for this node. */
     Future<Outcome> check(Map<String, String> own) {
         Map<String, String> set = over(metadata.image(), own);
         return vertx.executeBlocking(() -> {
@@ -107,9 +111,9 @@ final class LiveConfig implements Supplier<BrokerConfig> {
     }
 
     /**
-     * Reads the files that settings name once more; may wait for a disk.
+     * Reloads the files that the settings refer to. It may block.
      *
-     * @throws ConfigException if one of them is of no use: then all stays as it is
+     * @throws ConfigException if a file is invalid; the configuration then stays unchanged
      */
     synchronized void readFilesAgain() {
         apply(atStart.with(setAtRunTime));

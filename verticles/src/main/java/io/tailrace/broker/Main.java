@@ -7,7 +7,9 @@ import io.tailrace.broker.command.PlainStart;
 import io.tailrace.broker.kafkatools.KafkaScripts;
 import java.util.OptionalInt;
 
-/** The command {@code tailrace}. Exit codes: 0 done, 1 failed, 2 wrong usage or configuration. */
+/**
+ * The entry point of {@code tailrace}. Exit codes: 0 for success, 1 for failure, 2 for invalid usage or configuration.
+ */
 public final class Main {
 
     private Main() {}

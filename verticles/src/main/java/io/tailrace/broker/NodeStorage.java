@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** What is known of the disks before anything runs; they are this node's until the locks are closed. */
+/** The node's storage, opened before any component starts. The node owns the directories until the locks are closed. */
 record NodeStorage(
         DirectoryLocks locks,
         List<MetaProperties> claimed,

@@ -17,11 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Starts what share groups read on a node, and the coordinators that keep what they have done. */
+/** Deploys the share partitions of a node, and the share coordinator that stores their state. */
 record ShareDeployment(
         Vertx vertx, int nodeId, Bus bus, NodeMetadata metadata, LiveConfig live, NodeApis nodes, NodeCalls calls) {
 
-    /** @param deployed receives each verticle */
+    /** @param deployed receives the deployment id of each verticle */
     Future<?> start(Consumer<String> deployed) {
         MetadataView view = metadata.view();
         DeadLetterPorts deadLetters = new DeadLetterPorts(

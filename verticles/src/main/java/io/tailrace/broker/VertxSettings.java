@@ -26,29 +26,35 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
-/** How Vert.x runs in a broker: alone, or with an event bus that reaches the other nodes. All else is the same code. */
+/** Creates the broker's Vert.x instance, either standalone or with a clustered event bus. */
 final class VertxSettings {
 
-    /** A shard may wait for a disk; the checker is for code that hangs. */
+    /**
+     * The blocked-worker warning threshold. It is high because shards may wait for the disk, and only hangs should be
+     * reported.
+     */
     private static final long WORKER_WARNING_S = 30;
 
-    /** A node that does not take a connection within this is not there. */
-    private static final int BUS_CONNECT_MS = 2_000;
+    /** The connect timeout of the event bus. */
+    private static final int BUS_CONNECT_TIMEOUT_MS = 2_000;
 
     /** Linux closes a connection of the bus whose bytes stay unacknowledged for this long. */
-    private static final int BUS_SILENCE_MS = 3_000;
+    private static final int BUS_TCP_USER_TIMEOUT_MS = 3_000;
 
     /**
      * The interval of the bus's pings, and the timeout of a pong. A pong waits behind all earlier messages, and a late one
      * closes the connection. So pings are rare and patient where the kernel detects silence.
      */
     private static final long BUS_PING_MS =
-            Transport.EPOLL != null && Transport.EPOLL.available() ? 20_000 : BUS_SILENCE_MS;
+            Transport.EPOLL != null && Transport.EPOLL.available() ? 20_000 : BUS_TCP_USER_TIMEOUT_MS;
 
-    /** A name may stand for more nodes than a moment ago, or a node have moved. Java's default is 30 s, and Vert.x' what the DNS server says: 10 minutes in Docker. */
-    private static final String NAMES_CACHED = "networkaddress.cache.ttl";
+    /**
+     * DNS results are cached briefly, because nodes are added and move. Java's default is 30 s; Vert.x uses the DNS
+     * TTL, which is 10 minutes in Docker.
+     */
+    private static final String DNS_CACHE_TTL_PROPERTY = "networkaddress.cache.ttl";
 
-    private static final int NAMES_CACHED_S = 5;
+    private static final int DNS_CACHE_TTL_S = 5;
 
     private VertxSettings() {}
 
@@ -57,12 +63,12 @@ final class VertxSettings {
     }
 
     /**
-     * @param tls how this node speaks to others
-     * @param lost gets the id of each node that the membership has lost, on any thread
+     * @param tls the TLS settings for connections between nodes
+     * @param lost receives the id of each node that leaves the membership, on any thread
      */
     static Future<Vertx> createClustered(int nodeId, ClusterConfig config, NodeTls tls, IntConsumer lost) {
-        if (Security.getProperty(NAMES_CACHED) == null) {
-            Security.setProperty(NAMES_CACHED, Integer.toString(NAMES_CACHED_S));
+        if (Security.getProperty(DNS_CACHE_TTL_PROPERTY) == null) {
+            Security.setProperty(DNS_CACHE_TTL_PROPERTY, Integer.toString(DNS_CACHE_TTL_S));
         }
         PeerAddress bound = config.listener().orElseThrow();
         PeerAddress advertised = config.advertised().orElseThrow();
@@ -83,8 +89,8 @@ final class VertxSettings {
                         .setPort(bound.busPort())
                         .setClusterPublicHost(advertised.host())
                         .setClusterPublicPort(bound.busPort())
-                        .setConnectTimeout(BUS_CONNECT_MS)
-                        .setTcpUserTimeout(BUS_SILENCE_MS)
+                        .setConnectTimeout(BUS_CONNECT_TIMEOUT_MS)
+                        .setTcpUserTimeout(BUS_TCP_USER_TIMEOUT_MS)
                         .setClusterPingInterval(BUS_PING_MS)
                         .setClusterPingReplyInterval(BUS_PING_MS)
                         .setTcpNoDelay(true));
@@ -109,7 +115,7 @@ final class VertxSettings {
                 .setMaxWorkerExecuteTime(WORKER_WARNING_S)
                 .setMaxWorkerExecuteTimeUnit(TimeUnit.SECONDS)
                 .setBlockedThreadCheckInterval(5_000)
-                .setAddressResolverOptions(new AddressResolverOptions().setCacheMaxTimeToLive(NAMES_CACHED_S))
+                .setAddressResolverOptions(new AddressResolverOptions().setCacheMaxTimeToLive(DNS_CACHE_TTL_S))
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false));
     }

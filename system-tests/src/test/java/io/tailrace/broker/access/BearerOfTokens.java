@@ -21,7 +21,7 @@ public final class BearerOfTokens implements AuthenticateCallbackHandler {
                 throw new UnsupportedCallbackException(callback);
             }
             long nowMs = System.currentTimeMillis();
-            asked.token(new TokenCheck.Good(token, "anybody", List.of(), nowMs + 600_000, nowMs, null));
+            asked.token(new TokenCheck.ValidToken(token, "anybody", List.of(), nowMs + 600_000, nowMs, null));
         }
     }
 

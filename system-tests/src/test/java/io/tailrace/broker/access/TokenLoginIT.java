@@ -67,8 +67,8 @@ class TokenLoginIT {
                     throw new UnsupportedCallbackException(callback);
                 }
                 long nowMs = System.currentTimeMillis();
-                asked.token(
-                        new TokenCheck.Good(issuer.token("alice"), "alice", List.of(), nowMs + 600_000, nowMs, null));
+                asked.token(new TokenCheck.ValidToken(
+                        issuer.token("alice"), "alice", List.of(), nowMs + 600_000, nowMs, null));
             }
         }
 

@@ -21,49 +21,53 @@ public final class AclAuthorizer implements Authorizer {
     /** The principal type of nodes; no client can log in with it. */
     private static final String NODE = "Node";
 
-    /** @param ownRight the rules for just the one name that others do not reach */
-    private record Laid(Set<Acl> acls, AclTable table, AclTable ownRight) {}
+    /**
+     * The tables built from a set of ACLs.
+     *
+     * @param protectedTopic only the literal ACLs of the protected topic
+     */
+    private record Tables(Set<Acl> acls, AclTable table, AclTable protectedTopic) {}
 
     private final MetadataView metadata;
     private final Set<String> superUsers;
     private final boolean openWithoutRule;
-    private final String ownRight;
-    private volatile Laid laid = new Laid(Set.of(), new AclTable(Set.of()), new AclTable(Set.of()));
+    private final String protectedTopic;
+    private volatile Tables tables = new Tables(Set.of(), new AclTable(Set.of()), new AclTable(Set.of()));
 
     /**
-     * @param superUsers may do everything; a group's members are meant by {@code Group:NAME}
-     * @param openWithoutRule whether a resource without any rule is open to all users
-     * @param ownRight a topic that rules for many names do not open; empty for none
+     * @param superUsers principals that bypass the ACLs; {@code Group:NAME} matches all members of a group
+     * @param openWithoutRule whether a resource without ACLs is open to all users
+     * @param protectedTopic a topic that needs a literal ACL, so wildcards and prefixes do not grant access; empty for none
      */
     public AclAuthorizer(
-            MetadataView metadata, Set<KafkaPrincipal> superUsers, boolean openWithoutRule, String ownRight) {
+            MetadataView metadata, Set<KafkaPrincipal> superUsers, boolean openWithoutRule, String protectedTopic) {
         this.metadata = metadata;
         this.superUsers = superUsers.stream().map(KafkaPrincipal::toString).collect(Collectors.toUnmodifiableSet());
         this.openWithoutRule = openWithoutRule;
-        this.ownRight = ownRight;
+        this.protectedTopic = protectedTopic;
     }
 
     @Override
     public boolean allows(
             KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource) {
         List<String> names = GroupedPrincipal.namesOf(principal);
-        if (mayDoAll(principal, names)) {
+        if (isSuperUser(principal, names)) {
             return true;
         }
-        Laid rules = laid();
+        Tables rules = tables();
         return (type != ResourceType.TOPIC
-                        || !ownRight.equals(resource)
-                        || rules.ownRight().decide(names, host, operation, type, resource) == Verdict.ALLOWED)
+                        || !protectedTopic.equals(resource)
+                        || rules.protectedTopic().decide(names, host, operation, type, resource) == Verdict.ALLOWED)
                 && allows(rules.table().decide(names, host, operation, type, resource));
     }
 
     @Override
     public boolean allowsOnAny(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type) {
         List<String> names = GroupedPrincipal.namesOf(principal);
-        return mayDoAll(principal, names) || allows(laid().table().decideForAnyName(names, host, operation, type));
+        return isSuperUser(principal, names) || allows(tables().table().decideForAnyName(names, host, operation, type));
     }
 
-    private boolean mayDoAll(KafkaPrincipal principal, List<String> names) {
+    private boolean isSuperUser(KafkaPrincipal principal, List<String> names) {
         return principal.getPrincipalType().equals(NODE) || names.stream().anyMatch(superUsers::contains);
     }
 
@@ -71,16 +75,16 @@ public final class AclAuthorizer implements Authorizer {
         return verdict == Verdict.ALLOWED || verdict == Verdict.NO_RULE && openWithoutRule;
     }
 
-    private Laid laid() {
+    private Tables tables() {
         Set<Acl> now = metadata.image().access().acls();
-        Laid known = laid;
+        Tables known = tables;
         if (known.acls() != now) {
             Set<Acl> own = now.stream()
                     .filter(acl ->
-                            acl.pattern() == PatternType.LITERAL && acl.name().equals(ownRight))
+                            acl.pattern() == PatternType.LITERAL && acl.name().equals(protectedTopic))
                     .collect(Collectors.toSet());
-            known = new Laid(now, new AclTable(now), new AclTable(own));
-            laid = known;
+            known = new Tables(now, new AclTable(now), new AclTable(own));
+            tables = known;
         }
         return known;
     }

@@ -16,7 +16,7 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 /** A client that is identified by its certificate from the TLS handshake, or anonymous without one. */
 record CertificateHolder(KafkaPrincipal principal) implements ConnectionAuthenticator {
 
-    /** @param names what a distinguished name is called, {@code ssl.principal.mapping.rules} */
+    /** @param names maps distinguished names to principals, by {@code ssl.principal.mapping.rules} */
     static CertificateHolder of(SSLSession session, SslPrincipalMapper names) {
         try {
             String name = names.getName(session.getPeerPrincipal().getName());
@@ -24,7 +24,7 @@ record CertificateHolder(KafkaPrincipal principal) implements ConnectionAuthenti
         } catch (SSLPeerUnverifiedException without) {
             return new CertificateHolder(KafkaPrincipal.ANONYMOUS);
         } catch (IOException unmapped) {
-            throw new UncheckedIOException("no rule of ssl.principal.mapping.rules names a certificate", unmapped);
+            throw new UncheckedIOException("no rule of ssl.principal.mapping.rules matches the certificate", unmapped);
         }
     }
 
@@ -35,6 +35,6 @@ record CertificateHolder(KafkaPrincipal principal) implements ConnectionAuthenti
 
     @Override
     public Future<? extends ApiMessage> handle(RequestContext context, ApiMessage request) {
-        return Future.failedFuture(new IllegalSaslStateException("this listener asks for no password"));
+        return Future.failedFuture(new IllegalSaslStateException("this listener does not use SASL"));
     }
 }

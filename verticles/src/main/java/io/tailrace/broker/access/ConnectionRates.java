@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits new connections per second for this node, a listener and an address (KIP-612). An early connection waits unread for its
- * turn, or is closed if that is too far away. Safe from any thread.
+ * Limits new connections per second for this node, a listener and an address (KIP-612). An excess connection is not
+ * read until its turn, and is closed if the wait would be too long. Thread-safe.
  */
 final class ConnectionRates {
 
@@ -32,28 +32,28 @@ final class ConnectionRates {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionRates.class);
 
-    /** Shorter than the time that a client has to log in. */
-    private static final long PATIENCE_MS = 5_000;
+    /** The maximum delay of a connection. It is shorter than the authentication timeout. */
+    private static final long MAX_DELAY_MS = 5_000;
 
     private final Vertx vertx;
     private final Function<String, Optional<String>> settings;
     private final QuotaAccounts accounts;
     private volatile AccessImage known = AccessImage.EMPTY;
 
-    /** By address, as {@link InetAddress#getHostAddress} has it, or {@link QuotaEntity#EACH}. */
+    /** The rates by {@link InetAddress#getHostAddress}, with the default under {@link QuotaEntity#EACH}. */
     private volatile Map<String, Double> rates = Map.of();
 
-    /** @param settings the value in force of a key of this node */
+    /** @param settings returns the current value of a broker setting */
     ConnectionRates(
             Vertx vertx, MetadataView metadata, Function<String, Optional<String>> settings, QuotaAccounts accounts) {
         this.vertx = vertx;
         this.settings = settings;
         this.accounts = accounts;
-        metadata.onChange(this::learn);
-        learn(metadata.image());
+        metadata.onChange(this::onImage);
+        onImage(metadata.image());
     }
 
-    /** What to ask for each connection that comes to a listener. */
+    /** Returns the admission check for a listener's new connections. */
     ConnectionAdmission at(String listener) {
         String own = "listener.name." + listener.toLowerCase(Locale.ROOT) + "." + RATE;
         return remote -> {
@@ -66,7 +66,7 @@ final class ConnectionRates {
                     .ifPresent(rate -> claims.add(claim(AddressQuotas.key(address), rate.longValue())));
             return claims.isEmpty()
                     ? 0
-                    : accounts.takeWithin(claims, PATIENCE_MS, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+                    : accounts.takeWithin(claims, MAX_DELAY_MS, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         };
     }
 
@@ -81,8 +81,8 @@ final class ConnectionRates {
         return new Claim(AddressQuotas.ENTITY, quota, Math.max(1, rate), 1, 1);
     }
 
-    /** Resolves host names, which may take time. Each change of any quota resolves them again. */
-    private void learn(ClusterImage image) {
+    /** Updates the rates after any quota change. Host names are resolved on a worker, because that may block. */
+    private void onImage(ClusterImage image) {
         AccessImage access = image.access();
         if (access.quotas().equals(known.quotas())) {
             return;
@@ -112,7 +112,7 @@ final class ConnectionRates {
                     resolved.put(address.getHostAddress(), rate);
                 }
             } catch (UnknownHostException unknown) {
-                LOG.warn("the quota for the address {} does nothing: this node knows no such host", name);
+                LOG.warn("the quota for the address {} has no effect: the host name cannot be resolved", name);
             }
         });
         return Map.copyOf(resolved);

@@ -46,9 +46,9 @@ public final class Gatekeeper {
     private final DelegationTokens delegationTokens;
 
     /**
-     * @param config as it is now; whether a listener encrypts or asks for passwords does not change
+     * @param config returns the current settings; a listener's security protocol never changes
      * @param audit receives failed logins; empty if there is no audit log
-     * @param settings the value in force of a key of this node
+     * @param settings returns the current value of a broker setting
      */
     public Gatekeeper(
             Vertx vertx,
@@ -85,35 +85,35 @@ public final class Gatekeeper {
         return authorizer;
     }
 
-    /** With which programs act for users. */
+    /** Returns the delegation tokens, with which programs act on behalf of users. */
     public DelegationTokens delegationTokens() {
         return delegationTokens;
     }
 
-    /** Whether rules of access count. */
+    /** Returns true if ACLs are enabled. */
     public boolean hasRules() {
         return config.get().acls().isPresent();
     }
 
-    /** How much of it they may do. */
+    /** Returns the quotas for bytes and request time. */
     public RequestThrottle quotas() {
         return quotas;
     }
 
-    /** How many partitions they may create and delete. */
+    /** Returns the quota for creating and deleting partitions. */
     public MutationQuota mutations() {
         return quotas;
     }
 
-    /** How fast connections may come to a listener. */
+    /** Returns the connection rate limit of a listener. */
     public ConnectionAdmission admission(ListenerAddress listener) {
         return connectionRates.at(listener.name());
     }
 
     /**
-     * The same for users of the gateway.
+     * Returns the authentication and authorization for users of the gateway.
      *
-     * @param secret of the cluster; empty for a node alone, which makes one up: no other has to know what it seals
+     * @param secret the cluster's secret. If it is empty, the node is alone and signs with a random one
      */
     public Access visitors(HttpConfig http, String secret) {
         ListenerAddress listener = http.webSocketListener();
@@ -121,7 +121,7 @@ public final class Gatekeeper {
                 vertx,
                 authorizer,
                 passwords(listener),
-                secret.isEmpty() ? made() : secret.getBytes(StandardCharsets.UTF_8),
+                secret.isEmpty() ? randomSecret() : secret.getBytes(StandardCharsets.UTF_8),
                 Optional.ofNullable(config.get().tls().get(listener.name())).map(TlsConfig::names),
                 Optional.ofNullable(config.get().sasl().get(listener.name()))
                         .flatMap(Sasl::issuer)
@@ -130,7 +130,7 @@ public final class Gatekeeper {
                 audit);
     }
 
-    private static byte[] made() {
+    private static byte[] randomSecret() {
         byte[] secret = new byte[32];
         new SecureRandom().nextBytes(secret);
         return secret;
@@ -170,7 +170,7 @@ public final class Gatekeeper {
         return tokens.computeIfAbsent(issuer, it -> new TokenCheck(vertx, it));
     }
 
-    /** How a listener encrypts, if it does. */
+    /** Returns a listener's TLS settings, or empty if it does not encrypt. */
     public Optional<ServerTls> tls(ListenerAddress listener) {
         return Optional.ofNullable(config.get().tls().get(listener.name()))
                 .map(tls -> new ServerTls(

@@ -18,12 +18,12 @@ import java.net.URI;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Asks an issuer of tokens, for seconds at most and for no more than fits. Any thread. */
+/** An HTTP client for a token issuer, with a timeout and a limit on the response size. Thread-safe. */
 final class IssuerClient {
 
     private static final long TIMEOUT_MS = 5_000;
-    private static final int MOST_BYTES = 1 << 20;
-    private static final int MOST_ERROR_CHARS = 200;
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
+    private static final int MAX_ERROR_CHARS = 200;
 
     private final Future<HttpClient> client;
 
@@ -57,7 +57,7 @@ final class IssuerClient {
     private static Future<Buffer> body(HttpClientResponse response) {
         Buffer body = Buffer.buffer();
         response.handler(part -> {
-            if (body.length() + part.length() > MOST_BYTES) {
+            if (body.length() + part.length() > MAX_RESPONSE_BYTES) {
                 response.request().reset();
             } else {
                 body.appendBuffer(part);
@@ -66,7 +66,7 @@ final class IssuerClient {
         return response.end()
                 .compose(end -> response.statusCode() == 200
                         ? Future.succeededFuture(body)
-                        : Future.failedFuture(new IOException("the answer is " + response.statusCode() + " "
-                                + body.getString(0, Math.min(MOST_ERROR_CHARS, body.length())))));
+                        : Future.failedFuture(new IOException("the response is " + response.statusCode() + " "
+                                + body.getString(0, Math.min(MAX_ERROR_CHARS, body.length())))));
     }
 }

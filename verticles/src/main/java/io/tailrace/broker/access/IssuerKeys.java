@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The public keys of an issuer of tokens, fetched from time to time. While the issuer cannot be reached, those that are known go on to count. Any thread.
+ * Caches a token issuer's public keys and refreshes them periodically. The cached keys stay valid while the issuer is
+ * unreachable. Thread-safe.
  */
 final class IssuerKeys {
 
     private static final Logger LOG = LoggerFactory.getLogger(IssuerKeys.class);
 
-    /** Strangers can name keys that there are not; the issuer is not asked more often for them. */
-    private static final long LEAST_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The minimum time between fetches, because unauthenticated clients can trigger one with an unknown key id. */
+    private static final long MIN_FETCH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Vertx vertx;
     private final URI address;
@@ -33,37 +34,37 @@ final class IssuerKeys {
     private @Nullable Future<Void> fetch;
     private long fetchedNanos;
 
-    /** Begins to fetch them, and does so again until Vert.x is closed. */
+    /** Starts the first fetch, and refreshes until Vert.x is closed. */
     IssuerKeys(Vertx vertx, TokenIssuer issuer) {
         this.vertx = vertx;
         this.address = issuer.keys();
         this.client = new IssuerClient(vertx, issuer.tls());
         Future<Void> unused = renew();
-        vertx.setPeriodic(issuer.refreshMs(), due -> fetchAnew());
+        vertx.setPeriodic(issuer.refreshMs(), due -> fetchNow());
     }
 
-    /** As fetched last; none if that never succeeded. */
+    /** Returns the keys of the last successful fetch, or an empty list. */
     List<JsonWebKey> all() {
         return keys;
     }
 
-    /** Fetches them, a second after the last time at the earliest. Completes when it is known whether there are others; never fails. */
+    /** Fetches the keys, at most once a second. The future completes when the attempt ends, and never fails. */
     synchronized Future<Void> renew() {
         if (fetch != null && !fetch.isComplete()) {
             return fetch;
         }
-        long waitMs = TimeUnit.NANOSECONDS.toMillis(LEAST_AGE_NANOS - (System.nanoTime() - fetchedNanos));
+        long waitMs = TimeUnit.NANOSECONDS.toMillis(MIN_FETCH_INTERVAL_NANOS - (System.nanoTime() - fetchedNanos));
         if (fetch == null || waitMs <= 0) {
-            return fetchAnew();
+            return fetchNow();
         }
         Future<Void> later = vertx.timer(waitMs, TimeUnit.MILLISECONDS)
-                .compose(due -> fetchAnew())
+                .compose(due -> fetchNow())
                 .otherwiseEmpty();
         fetch = later;
         return later;
     }
 
-    private synchronized Future<Void> fetchAnew() {
+    private synchronized Future<Void> fetchNow() {
         Future<Buffer> answer = "file".equals(address.getScheme())
                 ? vertx.fileSystem().readFile(Path.of(address).toString())
                 : client.get(address);
@@ -77,7 +78,7 @@ final class IssuerKeys {
                 })
                 .otherwise(failure -> {
                     LOG.warn(
-                            "could not fetch the keys of the issuer of tokens: url={} known={} reason={}",
+                            "could not fetch the token issuer's keys: url={} known={} reason={}",
                             address,
                             keys.size(),
                             failure.toString());

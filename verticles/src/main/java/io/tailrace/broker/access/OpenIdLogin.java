@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A login service that speaks OpenID Connect. It publishes the locations of its pages and keys (OpenID Connect Discovery). They
- * are fetched again from time to time; the known ones stay valid while it does not answer.
+ * Logs users in at an OpenID Connect provider. Its endpoints come from OpenID Connect Discovery and are refreshed
+ * periodically. The cached ones stay valid while the provider is unreachable.
  */
 final class OpenIdLogin implements LoginService {
 
@@ -39,80 +39,80 @@ final class OpenIdLogin implements LoginService {
     private static final String DISCOVERY = "/.well-known/openid-configuration";
 
     /**
-     * What the service says of itself.
+     * The provider's discovery document.
      *
-     * @param farewell where users log out; null if there is no such page
-     * @param secretInForm whether it wants the client's secret in the body of a request, not in a header
+     * @param farewell the logout endpoint, or null if there is none
+     * @param secretInForm whether the client secret goes into the request body instead of a header
      */
-    private record Pages(URI login, URI token, @Nullable URI farewell, boolean secretInForm, TokenCheck tokens) {}
+    private record Endpoints(URI login, URI token, @Nullable URI farewell, boolean secretInForm, TokenCheck tokens) {}
 
     private final OpenIdConfig config;
     private final Function<TokenIssuer, TokenCheck> checks;
     private final IssuerClient client;
     private final long refreshNanos;
-    private Future<Pages> asked = Future.failedFuture("not asked yet");
-    private @Nullable Pages known;
+    private Future<Endpoints> discovery = Future.failedFuture("not asked yet");
+    private @Nullable Endpoints known;
     private long knownNanos;
 
-    /** @param checks the same one for the same issuer */
+    /** @param checks returns the shared token check of an issuer */
     OpenIdLogin(Vertx vertx, OpenIdConfig config, Function<TokenIssuer, TokenCheck> checks) {
         this.config = config;
         this.checks = checks;
         this.client = new IssuerClient(vertx, config.tokens().tls());
         this.refreshNanos = TimeUnit.MILLISECONDS.toNanos(config.tokens().refreshMs());
-        Future<Pages> unused = pages(); // so that the first visitor does not wait for it
+        Future<Endpoints> unused = endpoints(); // so that the first visitor does not wait for it
     }
 
-    private synchronized Future<Pages> pages() {
-        Pages document = known;
+    private synchronized Future<Endpoints> endpoints() {
+        Endpoints document = known;
         boolean isOld = document == null || System.nanoTime() - knownNanos > refreshNanos;
-        if (isOld && asked.isComplete()) {
-            asked = ask();
+        if (isOld && discovery.isComplete()) {
+            discovery = discover();
         }
-        return document == null ? asked : Future.succeededFuture(document);
+        return document == null ? discovery : Future.succeededFuture(document);
     }
 
-    private Future<Pages> ask() {
+    private Future<Endpoints> discover() {
         return client.get(URI.create(config.tokens().name().replaceFirst("/$", "") + DISCOVERY))
                 .map(json -> read(new JsonObject(json)))
-                .onSuccess(this::know)
+                .onSuccess(this::cache)
                 .onFailure(failure -> LOG.warn(
-                        "the log-in service does not say where its pages are: issuer={} reason={}",
+                        "OpenID discovery failed: issuer={} reason={}",
                         config.tokens().name(),
                         failure.toString()));
     }
 
-    private synchronized void know(Pages pages) {
-        known = pages;
+    private synchronized void cache(Endpoints endpoints) {
+        known = endpoints;
         knownNanos = System.nanoTime();
     }
 
-    private Pages read(JsonObject document) {
+    private Endpoints read(JsonObject document) {
         String issuer = required(document, "issuer");
         if (!issuer.equals(config.tokens().name())) {
-            throw new IllegalArgumentException("it calls itself " + issuer + "; set http.oidc.issuer to that");
+            throw new IllegalArgumentException("the provider's issuer is " + issuer + "; set http.oidc.issuer to that");
         }
-        JsonArray ways = document.getJsonArray("token_endpoint_auth_methods_supported", new JsonArray());
+        JsonArray authMethods = document.getJsonArray("token_endpoint_auth_methods_supported", new JsonArray());
         String farewell = document.getString("end_session_endpoint");
-        return new Pages(
+        return new Endpoints(
                 URI.create(required(document, "authorization_endpoint")),
                 URI.create(required(document, "token_endpoint")),
                 farewell == null ? null : URI.create(farewell),
-                ways.contains("client_secret_post") && !ways.contains("client_secret_basic"),
+                authMethods.contains("client_secret_post") && !authMethods.contains("client_secret_basic"),
                 checks.apply(config.tokens().withKeys(URI.create(required(document, "jwks_uri")))));
     }
 
     private static String required(JsonObject document, String name) {
         String value = document.getString(name);
         if (value == null) {
-            throw new IllegalArgumentException("it does not name its " + name);
+            throw new IllegalArgumentException("the discovery document has no " + name);
         }
         return value;
     }
 
-    /** What checks the tokens of this service. */
+    /** Returns the check for this provider's tokens. */
     Future<TokenCheck> tokens() {
-        return pages().map(Pages::tokens);
+        return endpoints().map(Endpoints::tokens);
     }
 
     @Override
@@ -131,7 +131,7 @@ final class OpenIdLogin implements LoginService {
         query.put("nonce", attempt.nonce());
         query.put("code_challenge", challenge(attempt.verifier()));
         query.put("code_challenge_method", "S256");
-        return pages().map(pages -> with(pages.login(), query));
+        return endpoints().map(endpoints -> with(endpoints.login(), query));
     }
 
     private static String challenge(String verifier) {
@@ -145,7 +145,8 @@ final class OpenIdLogin implements LoginService {
 
     @Override
     public Future<String> redeem(Attempt attempt, URI callback, String code) {
-        return pages().compose(pages -> {
+        return endpoints()
+                .compose(endpoints -> {
                     Map<String, String> form = new LinkedHashMap<>();
                     form.put("grant_type", "authorization_code");
                     form.put("code", code);
@@ -155,24 +156,27 @@ final class OpenIdLogin implements LoginService {
                     headers.put("content-type", "application/x-www-form-urlencoded");
                     headers.put("accept", "application/json");
                     Optional<String> secret = config.clientSecret();
-                    if (secret.isPresent() && !pages.secretInForm()) {
+                    if (secret.isPresent() && !endpoints.secretInForm()) {
                         headers.put(
-                                "authorization", basic(config.clientId(), secret.get())); // Okta rejects the id in both
+                                "authorization",
+                                basic(
+                                        config.clientId(),
+                                        secret.get())); // Okta rejects a client id in both header and body
                     } else {
                         form.put("client_id", config.clientId());
                         secret.ifPresent(it -> form.put("client_secret", it));
                     }
-                    return client.post(pages.token(), headers, encoded(form))
-                            .compose(json -> check(pages, attempt, new JsonObject(json)));
+                    return client.post(endpoints.token(), headers, encoded(form))
+                            .compose(json -> check(endpoints, attempt, new JsonObject(json)));
                 })
                 .recover(failure -> {
-                    LOG.warn("the log-in service gives no token for a code: {}", failure.toString());
+                    LOG.warn("OpenID token request failed: {}", failure.toString());
                     return Future.failedFuture("the log-in service gives no token for this log-in");
                 });
     }
 
-    private static Future<String> check(Pages pages, Attempt attempt, JsonObject answer) {
-        return TokenCheck.verify(List.of(pages.tokens()), answer.getString("id_token", ""))
+    private static Future<String> check(Endpoints endpoints, Attempt attempt, JsonObject answer) {
+        return TokenCheck.verify(List.of(endpoints.tokens()), answer.getString("id_token", ""))
                 .compose(token -> attempt.nonce().equals(token.nonce())
                         ? Future.succeededFuture(token.value())
                         : Future.failedFuture(new IOException("the token is for another log-in")));
@@ -180,8 +184,8 @@ final class OpenIdLogin implements LoginService {
 
     @Override
     public Future<Optional<URI>> farewell(String token) {
-        return pages().map(pages ->
-                Optional.ofNullable(pages.farewell()).map(page -> with(page, Map.of("id_token_hint", token))));
+        return endpoints().map(endpoints -> Optional.ofNullable(endpoints.farewell())
+                .map(page -> with(page, Map.of("id_token_hint", token))));
     }
 
     private static URI with(URI page, Map<String, String> query) {
@@ -194,7 +198,7 @@ final class OpenIdLogin implements LoginService {
                 .collect(Collectors.joining("&"));
     }
 
-    /** As RFC 6749, section 2.3.1, wants it. */
+    /** Encodes client credentials as in RFC 6749, section 2.3.1. */
     private static String basic(String id, String secret) {
         String pair = URLEncoder.encode(id, UTF_8) + ":" + URLEncoder.encode(secret, UTF_8);
         return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(US_ASCII));

@@ -16,16 +16,17 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
- * What passwords are checked against: SCRAM credentials in the cluster's metadata, and for PLAIN also the users of this node's configuration.
+ * Verifies passwords against the SCRAM credentials in the cluster's metadata and, for PLAIN, against the users in this
+ * node's configuration.
  *
- * @param configured passwords by user
+ * @param configured the configured passwords by user
  */
 record Passwords(MetadataView metadata, Map<String, String> configured) {
 
     /** The delay before a refusal, which slows down guessing. Kafka's {@code connection.failed.authentication.delay.ms}. */
     static final long REFUSAL_DELAY_MS = 100;
 
-    private static final String SEAL = "HmacSHA256";
+    private static final String MAC_ALGORITHM = "HmacSHA256";
 
     Optional<ScramCredential> scram(String user, ScramMechanism mechanism) {
         return Optional.ofNullable(metadata.image()
@@ -37,10 +38,10 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
     }
 
     /**
-     * An authentication code over a text, keyed with the user's stored credential. Empty for a user that exists only in this
-     * node's configuration.
+     * Returns a MAC of the text, keyed with the user's stored credential. Returns empty for a user without one, or one
+     * in this node's configuration.
      *
-     * @param secret of the cluster: without it an attacker could try passwords until one makes the same code
+     * @param secret the cluster's secret, which prevents offline guessing of the password from a MAC
      */
     Optional<byte[]> seal(String user, byte[] secret, byte[] text) {
         return Arrays.stream(ScramMechanism.values())
@@ -49,17 +50,17 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
                 .filter(kept -> !configured.containsKey(user))
                 .map(kept -> {
                     try {
-                        Mac mac = Mac.getInstance(SEAL);
-                        mac.init(new SecretKeySpec(kept.serverKey(), SEAL));
+                        Mac mac = Mac.getInstance(MAC_ALGORITHM);
+                        mac.init(new SecretKeySpec(kept.serverKey(), MAC_ALGORITHM));
                         mac.update(secret);
                         return mac.doFinal(text);
                     } catch (GeneralSecurityException missing) {
-                        throw new IllegalStateException("every JVM has " + SEAL, missing);
+                        throw new IllegalStateException("every JVM has " + MAC_ALGORITHM, missing);
                     }
                 });
     }
 
-    /** Takes milliseconds of CPU: not on an event loop. */
+    /** Verifies a password. It takes milliseconds of CPU, so do not call it on an event loop. */
     boolean matches(String user, String password) {
         String known = configured.get(user);
         if (known != null) {
@@ -88,7 +89,7 @@ record Passwords(MetadataView metadata, Map<String, String> configured) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Without the passwords. */
+    /** Omits the passwords. */
     @Override
     public String toString() {
         return "Passwords" + configured.keySet();

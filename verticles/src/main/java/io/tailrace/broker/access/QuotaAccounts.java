@@ -7,19 +7,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** How much of its quota each entity has used. Safe from any thread. */
+/** Tracks the quota usage of each entity in token buckets. Thread-safe. */
 final class QuotaAccounts {
 
     /** Above this number the account that was idle longest is dropped, with its debt. */
-    private static final int ACCOUNTS_MAX = 10_000;
+    private static final int MAX_ACCOUNTS = 10_000;
 
     /**
-     * An amount, and the account that it is charged to.
+     * A charge against a quota.
      *
-     * @param payer the entity that shares the account
-     * @param quota its name; one payer has an account for each
-     * @param perSecond the rate, 1 or more
-     * @param burstSeconds so many seconds' worth may be saved up
+     * @param payer the entity that is charged
+     * @param quota the quota's name; a payer has one account per quota
+     * @param perSecond the allowed rate, at least 1
+     * @param burstSeconds the bucket's capacity, in seconds at that rate
      */
     record Claim(QuotaEntity payer, String quota, long perSecond, int burstSeconds, long amount) {}
 
@@ -35,7 +35,7 @@ final class QuotaAccounts {
         }
     }
 
-    /** The longest idle first. */
+    /** In access order, least recently used first. */
     private final Map<Account, Balance> balances = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Charges the amount. Returns the milliseconds until the account has credit again. */
@@ -46,15 +46,15 @@ final class QuotaAccounts {
     }
 
     /**
-     * Charges all accounts if each has credit within {@code patienceMs}, and returns that wait. Otherwise charges nothing and
+     * Charges all accounts if each has credit within {@code maxWaitMs}, and returns that wait. Otherwise charges nothing and
      * returns -1.
      */
-    synchronized long takeWithin(List<Claim> claims, long patienceMs, long nowMs) {
+    synchronized long takeWithin(List<Claim> claims, long maxWaitMs, long nowMs) {
         long waitMs = 0;
         for (Claim claim : claims) {
             waitMs = Math.max(waitMs, bucket(claim, nowMs).openAtMs(nowMs) - nowMs);
         }
-        if (waitMs > patienceMs) {
+        if (waitMs > maxWaitMs) {
             return -1;
         }
         claims.forEach(claim -> bucket(claim, nowMs).take(claim.amount(), nowMs));
@@ -64,7 +64,7 @@ final class QuotaAccounts {
     private TokenBucket bucket(Claim claim, long nowMs) {
         Balance balance = balances.computeIfAbsent(
                 new Account(claim.payer(), claim.quota()), first -> new Balance(claim.burstSeconds()));
-        if (balances.size() > ACCOUNTS_MAX) {
+        if (balances.size() > MAX_ACCOUNTS) {
             balances.remove(balances.keySet().iterator().next());
         }
         if (balance.rate != claim.perSecond()) {

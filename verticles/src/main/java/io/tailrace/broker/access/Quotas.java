@@ -24,27 +24,33 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 final class Quotas implements RequestThrottle, MutationQuota {
 
-    /** What there are quotas for, and in which whole units it is counted. */
+    /** The kinds of quota, with the factor that converts a configured rate to integer units. */
     private enum Kind {
         WRITTEN(QuotaRules.PRODUCER_BYTE_RATE, 1, 1, 10_000),
         READ(QuotaRules.CONSUMER_BYTE_RATE, 1, 1, 10_000),
-        /** Counted in nanoseconds, of which a hundredth of an event loop has ten million a second. */
+        /** Counted in nanoseconds: one percent of an event loop is ten million per second. */
         TIME(QuotaRules.REQUEST_PERCENTAGE, 10_000_000, 1, 1_000),
-        /** Counted in thousandths, as rates below one are usual. Eleven seconds' worth may come at once, as with Kafka's defaults. */
+        /**
+         * Counted in thousandths, because rates below one are common. The burst of eleven seconds matches Kafka's
+         * defaults.
+         */
         MUTATIONS(QuotaRules.CONTROLLER_MUTATION_RATE, 1_000, 11, 10_000);
 
         private final String key;
         private final long unit;
         private final int burstSeconds;
 
-        /** Longer, and clients would take the connection for dead, or groups the member; the rest is owed. */
-        private final long mostWaitMs;
+        /**
+         * The maximum throttle time, so that connections and group sessions do not time out. The remaining debt carries
+         * over.
+         */
+        private final long maxThrottleMs;
 
-        Kind(String key, long unit, int burstSeconds, long mostWaitMs) {
+        Kind(String key, long unit, int burstSeconds, long maxThrottleMs) {
             this.key = key;
             this.unit = unit;
             this.burstSeconds = burstSeconds;
-            this.mostWaitMs = mostWaitMs;
+            this.maxThrottleMs = maxThrottleMs;
         }
     }
 
@@ -52,7 +58,7 @@ final class Quotas implements RequestThrottle, MutationQuota {
             Set.of(ApiKeys.CREATE_TOPICS, ApiKeys.DELETE_TOPICS, ApiKeys.CREATE_PARTITIONS);
 
     /** The client is not known yet, so no quota can be charged. */
-    private static final Set<ApiKeys> FREE = Set.of(ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
+    private static final Set<ApiKeys> EXEMPT = Set.of(ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
     private final MetadataView metadata;
     private final QuotaAccounts accounts;
@@ -66,7 +72,7 @@ final class Quotas implements RequestThrottle, MutationQuota {
 
     @Override
     public int throttleMs(RequestContext context, ApiKeys api, ApiMessage response, Work work) {
-        if (metadata.image().access().quotas().isEmpty() || FREE.contains(api)) {
+        if (metadata.image().access().quotas().isEmpty() || EXEMPT.contains(api)) {
             return 0;
         }
         long waitMs = take(context, Kind.TIME, work.loopNanos());
@@ -104,7 +110,7 @@ final class Quotas implements RequestThrottle, MutationQuota {
                 .sum();
     }
 
-    /** @return how long to wait until there is something again, ms */
+    /** Charges the client's quota, and returns the throttle time in milliseconds. */
     private long take(RequestContext context, Kind kind, long amount) {
         Map<QuotaEntity, Map<String, Double>> quotas = metadata.image().access().quotas();
         Optional<Claim> claim = QuotaRules.limit(quotas, context.principal().getName(), context.clientId(), kind.key)
@@ -118,7 +124,7 @@ final class Quotas implements RequestThrottle, MutationQuota {
             return 0;
         }
         long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-        long waitMs = Math.min(kind.mostWaitMs, accounts.take(claim.get(), nowMs));
+        long waitMs = Math.min(kind.maxThrottleMs, accounts.take(claim.get(), nowMs));
         if (waitMs > 0) {
             metrics.throttled(kind.key, waitMs);
         }

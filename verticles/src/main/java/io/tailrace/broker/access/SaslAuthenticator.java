@@ -44,21 +44,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates clients by SASL (KIP-43, KIP-152): PLAIN, SCRAM (RFC 5802), OAUTHBEARER (RFC 7628) or GSSAPI (RFC 4752), with the
- * server sides of kafka-clients and the JDK.
+ * Authenticates clients by SASL (KIP-43, KIP-152): PLAIN, SCRAM (RFC 5802), OAUTHBEARER (RFC 7628) or GSSAPI (RFC
+ * 4752), with the server sides of kafka-clients and the JDK.
  *
  * <pre>
  * state    | SaslHandshake                     | SaslAuthenticate
- * NEW      | CHOSEN, or the mechanisms there are | ILLEGAL_SASL_STATE
+ * NEW      | CHOSEN, or the enabled mechanisms | ILLEGAL_SASL_STATE
  * CHOSEN   | ILLEGAL_SASL_STATE                | next token; then KNOWN; or REFUSED, after a moment
  * KNOWN    | CHOSEN: to log in again (KIP-368), as the same user             | ILLEGAL_SASL_STATE
  * REFUSED  | ILLEGAL_SASL_STATE                | ILLEGAL_SASL_STATE
  * </pre>
  *
- * <p>A login expires with its token, or after {@code connections.max.reauth.ms}. Newer clients get that time and log in again
- * before.
+ * <p>A login expires with its token, or after {@code connections.max.reauth.ms}. Newer clients get that time and log in
+ * again before.
  *
- * <p>After SaslHandshake version 0 the tokens come without a request around them, and a refusal ends the connection.
+ * <p>After SaslHandshake version 0 the tokens arrive without a request header, and a refusal ends the connection.
  */
 final class SaslAuthenticator implements ConnectionAuthenticator {
 
@@ -66,7 +66,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
 
     private static final String PLAIN = PlainSaslServer.PLAIN_MECHANISM;
 
-    /** Under which the library has the token that was shown. */
+    /** The negotiated property in which kafka-clients stores the validated token. */
     private static final String TOKEN = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM + ".token";
 
     private enum State {
@@ -85,18 +85,18 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
     private boolean bareTokens;
     private @Nullable SaslServer server;
 
-    /** Of a login with a token. */
+    /** The state of an OAUTHBEARER login, or null for other mechanisms. */
     private @Nullable TokenLogin tokenLogin;
 
-    /** Whether the log and the audit have this connection's refusal. */
+    /** True once this connection's failure has been logged and audited. */
     private boolean isRefusalNoted;
 
     private @Nullable KafkaPrincipal principal;
 
-    /** When the login ends, by {@link System#nanoTime}, if it does. */
+    /** The {@link System#nanoTime} at which the session expires, or null if it never does. */
     private @Nullable Long endNanos;
 
-    /** Whether the login under way is by a delegation token (KIP-48). */
+    /** True if the current login uses a delegation token (KIP-48). */
     private volatile boolean byDelegation;
 
     /**
@@ -104,7 +104,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
      *
      * @param tokens the check for tokens, if the listener accepts any
      * @param kerberos the service's identity, if the listener accepts Kerberos tickets
-     * @param longestLoginMs 0 if a login does not end by itself
+     * @param longestLoginMs the maximum session lifetime, or 0 for no limit
      */
     record Terms(
             List<String> mechanisms,
@@ -150,13 +150,13 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
         return switch (request) {
             case SaslHandshakeRequestData it -> Future.succeededFuture(choose(context.apiVersion(), it.mechanism()));
             case SaslAuthenticateRequestData it -> authenticate(context, it.authBytes());
-            default -> throw new IllegalArgumentException("not a request of SASL: " + request);
+            default -> throw new IllegalArgumentException("not a SASL request: " + request);
         };
     }
 
     private SaslHandshakeResponseData choose(short version, String mechanism) {
         SaslHandshakeResponseData response = new SaslHandshakeResponseData().setMechanisms(terms.mechanisms());
-        // A client that logs in again continues with requests, among which a bare token could not be recognised.
+        // Re-authentication needs version 1, because a raw token cannot be distinguished from other requests.
         if (state != State.NEW && (state != State.KNOWN || version == 0)) {
             return response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
         }
@@ -180,18 +180,21 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
             return new KerberosServer(terms.kerberos().orElseThrow());
         }
         if (mechanism.equals(PLAIN)) {
-            return new PlainSaslServer(answeringFor(Optional.empty()));
+            return new PlainSaslServer(callbackHandler(Optional.empty()));
         }
         ScramMechanism scram = ScramMechanism.forMechanismName(mechanism);
         try {
-            return new ScramSaslServer(scram, Map.of(), answeringFor(Optional.of(scram)));
+            return new ScramSaslServer(scram, Map.of(), callbackHandler(Optional.of(scram)));
         } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException("the JVM lacks what " + mechanism + " needs", missing);
         }
     }
 
-    /** What the library asks for: first the name, then what is known of it. */
-    private CallbackHandler answeringFor(Optional<ScramMechanism> mechanism) {
+    /**
+     * Returns the callback handler for the SASL server, which passes the user name first and then requests the
+     * credential.
+     */
+    private CallbackHandler callbackHandler(Optional<ScramMechanism> mechanism) {
         return callbacks -> {
             String user = "";
             for (Callback callback : callbacks) {
@@ -223,15 +226,15 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
         if (state != State.CHOSEN || asked == null) {
             return Future.succeededFuture(refusal(Errors.ILLEGAL_SASL_STATE, "SaslHandshake comes first."));
         }
-        // One token at a time: a client that logs in again may send more than one request.
+        // Process one token at a time, because a re-authenticating client may pipeline requests.
         server = null;
         return evaluate(context, asked, token)
                 .map(answer -> {
                     SaslAuthenticateResponseData response =
                             new SaslAuthenticateResponseData().setAuthBytes(answer == null ? new byte[0] : answer);
                     if (asked.isComplete()) {
-                        know(principal(asked));
-                        response.setSessionLifetimeMs(begin(asked));
+                        setPrincipal(principal(asked));
+                        response.setSessionLifetimeMs(startSession(asked));
                     } else {
                         server = asked;
                         noteBadToken(context, asked.getMechanismName());
@@ -256,8 +259,8 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
                 });
     }
 
-    /** Starts the login. Returns how long it lasts; 0 for as long as the connection. */
-    private long begin(SaslServer complete) {
+    /** Starts the session. Returns its lifetime in milliseconds, or 0 if it never expires. */
+    private long startSession(SaslServer complete) {
         long lifetimeMs = terms.longestLoginMs() > 0 ? terms.longestLoginMs() : Long.MAX_VALUE;
         if (complete.getNegotiatedProperty(SaslInternalConfigs.CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY)
                 instanceof Long endMs) {
@@ -273,12 +276,12 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
 
     private static KafkaPrincipal principal(SaslServer complete) {
         boolean byToken = complete.getMechanismName().equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM);
-        return byToken && complete.getNegotiatedProperty(TOKEN) instanceof TokenCheck.Good token
+        return byToken && complete.getNegotiatedProperty(TOKEN) instanceof TokenCheck.ValidToken token
                 ? token.principal()
                 : new KafkaPrincipal(KafkaPrincipal.USER_TYPE, complete.getAuthorizationID());
     }
 
-    private void know(KafkaPrincipal now) {
+    private void setPrincipal(KafkaPrincipal now) {
         if (principal != null && !GroupedPrincipal.isSame(principal, now)) {
             throw new SaslAuthenticationException("a connection cannot change its user");
         }
@@ -293,7 +296,7 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
         boolean expected = failure instanceof SaslException || failure instanceof SaslAuthenticationException;
         noteBadToken(context, mechanism);
         noteRefusal(context, mechanism, expected ? String.valueOf(failure.getMessage()) : failure.toString());
-        // The same for a user that there is not and for a wrong password.
+        // An unknown user and a wrong password get the same response.
         return vertx.timer(Passwords.REFUSAL_DELAY_MS, TimeUnit.MILLISECONDS)
                 .map(any -> refusal(
                         Errors.SASL_AUTHENTICATION_FAILED,
@@ -301,8 +304,8 @@ final class SaslAuthenticator implements ConnectionAuthenticator {
     }
 
     /**
-     * A client with a bad token gets the error, and sends one more message before it is refused. Some disconnect instead
-     * (franz-go).
+     * Logs an invalid token at once. The protocol expects one more message before the rejection, but some clients
+     * disconnect instead (franz-go).
      */
     private void noteBadToken(RequestContext context, String mechanism) {
         String reason = tokenLogin == null ? null : tokenLogin.refusal();

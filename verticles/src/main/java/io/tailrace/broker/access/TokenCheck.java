@@ -33,8 +33,11 @@ import org.jspecify.annotations.Nullable;
 /** Validates a token and finds its user: it must be signed by the issuer, meant for this cluster, and not expired. */
 final class TokenCheck {
 
-    /** Only what is signed with a key that its issuer alone has; never a token without a signature, nor one with a public key for a password. */
-    private static final AlgorithmConstraints SIGNATURES = new AlgorithmConstraints(
+    /**
+     * Only asymmetric algorithms are allowed. That excludes unsigned tokens, and HMAC with the public key as its
+     * secret.
+     */
+    private static final AlgorithmConstraints ALLOWED_ALGORITHMS = new AlgorithmConstraints(
             ConstraintType.PERMIT,
             AlgorithmIdentifiers.RSA_USING_SHA256,
             AlgorithmIdentifiers.RSA_USING_SHA384,
@@ -48,12 +51,12 @@ final class TokenCheck {
             AlgorithmIdentifiers.EDDSA);
 
     /**
-     * What a good token says.
+     * The claims of a valid token.
      *
-     * @param lifetimeMs when it ends
-     * @param nonce what a log-in of a browser has asked it to say
+     * @param lifetimeMs the expiry time, in milliseconds since the epoch
+     * @param nonce the nonce of a browser login, or null
      */
-    record Good(
+    record ValidToken(
             String value,
             String principalName,
             List<String> groups,
@@ -71,19 +74,19 @@ final class TokenCheck {
             return Set.of();
         }
 
-        /** Without the token. */
+        /** Omits the token. */
         @Override
         public String toString() {
-            return "Good[" + principalName + "]";
+            return "ValidToken[" + principalName + "]";
         }
     }
 
-    /** A token that does not count; the message says why, for the log. */
+    /** Thrown for an invalid token. The message is for the log. */
     static final class BadTokenException extends Exception {
 
         private static final long serialVersionUID = 1L;
 
-        /** Whether it may count once the issuer's keys were fetched again. */
+        /** True if the token's key is unknown, so that a refresh of the keys may help. */
         private final boolean keyUnknown;
 
         BadTokenException(String why, boolean keyUnknown) {
@@ -106,7 +109,7 @@ final class TokenCheck {
         this.nameClaim = issuer.nameClaim();
         this.groupsClaim = issuer.groupsClaim();
         this.consumer = new JwtConsumerBuilder()
-                .setJwsAlgorithmConstraints(SIGNATURES)
+                .setJwsAlgorithmConstraints(ALLOWED_ALGORITHMS)
                 .setVerificationKeyResolver((signature, nesting) -> key(signature))
                 .setExpectedIssuer(issuer.name())
                 .setExpectedAudience(issuer.audience().toArray(String[]::new))
@@ -115,16 +118,16 @@ final class TokenCheck {
                 .build();
     }
 
-    /** Has the issuer's keys fetched again, if they may have changed. Never fails. */
+    /** Refreshes the issuer's keys. The future never fails. */
     Future<Void> renewKeys() {
         return keys.renew();
     }
 
     /**
-     * The result of the first check that accepts the token. If none knows its key, their keys are fetched again first; otherwise
-     * it completes at once.
+     * Returns the result of the first check that accepts the token. If no check knows the token's key, it refreshes the
+     * keys and retries once.
      */
-    static Future<Good> verify(List<TokenCheck> checks, String token) {
+    static Future<ValidToken> verify(List<TokenCheck> checks, String token) {
         try {
             return Future.succeededFuture(check(checks, token));
         } catch (BadTokenException bad) {
@@ -141,28 +144,28 @@ final class TokenCheck {
         });
     }
 
-    private static Good check(List<TokenCheck> checks, String token) throws BadTokenException {
-        BadTokenException telling = new BadTokenException("no tokens are taken here", false);
+    private static ValidToken check(List<TokenCheck> checks, String token) throws BadTokenException {
+        BadTokenException best = new BadTokenException("this listener accepts no tokens", false);
         for (TokenCheck one : checks) {
             try {
                 return one.check(token);
             } catch (BadTokenException bad) {
                 // The check that knows the key has the best error message.
-                telling = telling.isKeyUnknown() || one == checks.getFirst() ? bad : telling;
+                best = best.isKeyUnknown() || one == checks.getFirst() ? bad : best;
             }
         }
-        throw telling;
+        throw best;
     }
 
-    /** Takes a fraction of a millisecond of CPU. */
-    Good check(String token) throws BadTokenException {
+    /** Validates a token. It takes a fraction of a millisecond of CPU. */
+    ValidToken check(String token) throws BadTokenException {
         try {
             JwtClaims claims = consumer.processToClaims(token);
             String name = claims.getStringClaimValue(nameClaim);
             if (name == null || name.isBlank()) {
                 throw new BadTokenException("the token has no claim " + nameClaim + " to name the user", false);
             }
-            return new Good(
+            return new ValidToken(
                     token,
                     name,
                     groups(claims.getClaimsMap()),
@@ -172,11 +175,11 @@ final class TokenCheck {
         } catch (InvalidJwtException bad) {
             throw new BadTokenException(why(bad), bad.getCause() instanceof UnresolvableKeyException);
         } catch (MalformedClaimException bad) {
-            throw new BadTokenException("the token's claim " + nameClaim + " is no text", false);
+            throw new BadTokenException("the token's claim " + nameClaim + " is not a string", false);
         }
     }
 
-    /** None if the token does not name any, or not as texts. */
+    /** Returns the groups in the configured claim, which may be a dotted path. A missing claim gives an empty list. */
     private List<String> groups(Map<String, Object> claims) {
         Object claim = claims.get(groupsClaim);
         if (claim == null) {
@@ -215,8 +218,8 @@ final class TokenCheck {
             return "the token's signature is wrong";
         }
         if (bad.hasErrorCode(ErrorCodes.MISCELLANEOUS) || bad.hasErrorCode(ErrorCodes.JSON_INVALID)) {
-            return "the token cannot be read, or is signed in a way that is not taken"; // the library's words hold the
-            // whole token
+            // The library's message would contain the whole token.
+            return "the token cannot be read, or uses an unsupported signature algorithm";
         }
         return bad.getErrorDetails().stream()
                 .map(ErrorCodeValidator.Error::getErrorMessage)

@@ -18,7 +18,7 @@ final class TokenLogin implements AuthenticateCallbackHandler {
 
     private final TokenCheck tokens;
 
-    /** Written on a worker before its result is seen. */
+    /** Written by a worker before its future completes. */
     private volatile @Nullable BadTokenException refusal;
 
     private volatile boolean triedAgain;
@@ -32,7 +32,7 @@ final class TokenLogin implements AuthenticateCallbackHandler {
         for (Callback callback : callbacks) {
             switch (callback) {
                 case OAuthBearerValidatorCallback it -> validate(it);
-                // They are the client's own words, which nothing here believes.
+                // Extensions come from the client and are never used, so accept them all.
                 case OAuthBearerExtensionsValidatorCallback it ->
                     it.inputExtensions().map().keySet().forEach(it::valid);
                 default -> throw new UnsupportedCallbackException(callback);
@@ -53,7 +53,7 @@ final class TokenLogin implements AuthenticateCallbackHandler {
         }
     }
 
-    /** Whether the issuer may have a key by now that the token needs: then the same is to be tried once more. */
+    /** Returns true if the token's key is unknown and the login has not been retried with refreshed keys yet. */
     boolean wantsNewKeys() {
         BadTokenException bad = refusal;
         return bad != null && bad.isKeyUnknown() && !triedAgain;
@@ -63,7 +63,7 @@ final class TokenLogin implements AuthenticateCallbackHandler {
         triedAgain = true;
     }
 
-    /** Why the token does not count. */
+    /** Returns the reason why the token was rejected, or null. */
     @Nullable
     String refusal() {
         BadTokenException bad = refusal;

@@ -4,10 +4,10 @@ package io.tailrace.broker.audit;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What became of one part of a request.
+ * The outcome of a request for one resource.
  *
- * @param details what was to be changed, without anything secret
- * @param outcome Kafka's name of the error; NONE if it was done
+ * @param details the requested change, without secrets
+ * @param outcome the name of Kafka's error, or NONE on success
  */
 record Act(String resourceType, String resource, String details, String outcome) {
 

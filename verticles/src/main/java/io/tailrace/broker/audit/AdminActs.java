@@ -66,7 +66,10 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Says what an administrator's request was to change, and what came of it, part by part. Passwords, keys and tokens are in none of it. Pure. */
+/**
+ * Converts an administrative request and its response into one audit entry per resource. The entries contain no
+ * passwords, keys or tokens.
+ */
 final class AdminActs {
 
     private static final String TOPIC = "TOPIC";
@@ -78,7 +81,7 @@ final class AdminActs {
 
     private AdminActs() {}
 
-    /** Whether a kind of request changes something that an administrator looks after. */
+    /** Returns true if requests of this API can be administrative changes. */
     static boolean isAdministrative(ApiKeys key) {
         return switch (key) {
             case CREATE_TOPICS,
@@ -96,7 +99,7 @@ final class AdminActs {
                     ELECT_LEADERS,
                     DELETE_GROUPS,
                     OFFSET_DELETE,
-                    // Of these some are an administrator's: see Askers.
+                    // Clients and nodes send the next four too; see Askers.
                     OFFSET_COMMIT,
                     LEAVE_GROUP,
                     INIT_PRODUCER_ID,
@@ -198,13 +201,13 @@ final class AdminActs {
                         .mapToObj(i -> rule(rules.get(i), it.results().get(i).errorCode()))
                         .toList();
             }
-            case DeleteAclsResponseData it -> unruled((DeleteAclsRequestData) request, it);
+            case DeleteAclsResponseData it -> deletedAcls((DeleteAclsRequestData) request, it);
             case AlterUserScramCredentialsResponseData it -> users((AlterUserScramCredentialsRequestData) request, it);
             case AlterClientQuotasResponseData it -> quotas((AlterClientQuotasRequestData) request, it);
             case CreateDelegationTokenResponseData it ->
                 List.of(Act.of(
                         TOKEN, it.tokenId(), "owner=" + it.principalType() + ":" + it.principalName(), it.errorCode()));
-            // The request has the token's password, not its name.
+            // The request has only the token's HMAC, not its id.
             case RenewDelegationTokenResponseData it -> List.of(Act.of(TOKEN, "", "", it.errorCode()));
             case ExpireDelegationTokenResponseData it -> List.of(Act.of(TOKEN, "", "", it.errorCode()));
             case UpdateFeaturesResponseData it ->
@@ -275,7 +278,7 @@ final class AdminActs {
         return topic + "-" + partition + "=" + offset;
     }
 
-    /** The first error stands for all. */
+    /** Returns one entry for the whole commit, with its first error. */
     private static Act set(OffsetCommitRequestData request, OffsetCommitResponseData response) {
         short error = response.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
@@ -315,7 +318,7 @@ final class AdminActs {
                 .toList();
     }
 
-    /** Only topics and groups have no secrets among their settings. */
+    /** Includes the value only for topics and groups, because other settings may be secrets. */
     private static String setting(byte type, String name, String value) {
         boolean isOpen = type == ConfigResource.Type.TOPIC.id() || type == ConfigResource.Type.GROUP.id();
         return isOpen ? name + "=" + value : name;
@@ -409,7 +412,7 @@ final class AdminActs {
                 errorCode);
     }
 
-    private static List<Act> unruled(DeleteAclsRequestData request, DeleteAclsResponseData response) {
+    private static List<Act> deletedAcls(DeleteAclsRequestData request, DeleteAclsResponseData response) {
         List<Act> acts = new ArrayList<>();
         for (int i = 0; i < response.filterResults().size(); i++) {
             DeleteAclsResponseData.DeleteAclsFilterResult result =

@@ -13,10 +13,10 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /** Distinguishes an administrator's requests from those of consumers, producers and nodes, which use some of the same APIs. Pure. */
 final class Askers {
 
-    /** As Kafka's admin client calls itself. */
+    /** The default client id prefix of Kafka's admin client. */
     private static final String ADMIN_CLIENT = "adminclient";
 
-    /** As it does, and the console. */
+    /** The client id prefixes of Kafka's admin client, and of Tailrace's commands and console. */
     private static final List<String> ADMINISTRATORS = List.of(ADMIN_CLIENT, "tailrace");
 
     private Askers() {}

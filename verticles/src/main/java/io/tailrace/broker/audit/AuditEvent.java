@@ -9,11 +9,11 @@ import java.time.Instant;
 /**
  * A denied request, or a change that a user made or attempted.
  *
- * @param listener that the request came by; HTTP for the console and the gateway
- * @param operation what was asked for: the name of Kafka's request, or of the permission that is missing
- * @param resource what it was about, such as a topic's name
- * @param details what was to be changed, without anything secret
- * @param outcome NONE if it was done, else Kafka's name of the error
+ * @param listener the listener that received the request; HTTP for the console and the gateway
+ * @param operation the name of the Kafka request, or of the missing permission
+ * @param resource the affected resource, such as a topic's name
+ * @param details the requested change, without secrets
+ * @param outcome the name of Kafka's error, or NONE on success
  */
 record AuditEvent(
         long timeMs,
@@ -27,15 +27,15 @@ record AuditEvent(
         String details,
         String outcome) {
 
-    private static final int TEXT_CHARS_MAX = 2_000;
+    private static final int MAX_TEXT_CHARS = 2_000;
 
-    static AuditEvent of(RequestContext asker, String operation, Act act) {
+    static AuditEvent of(RequestContext context, String operation, Act act) {
         return new AuditEvent(
                 System.currentTimeMillis(),
-                asker.principal().toString(),
-                asker.remote().getAddress().getHostAddress(),
-                asker.listener(),
-                asker.clientId(),
+                context.principal().toString(),
+                context.remote().getAddress().getHostAddress(),
+                context.listener(),
+                context.clientId(),
                 operation,
                 act.resourceType(),
                 act.resource(),
@@ -76,6 +76,6 @@ record AuditEvent(
     }
 
     private static String shortened(String text) {
-        return text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX) + "...";
+        return text.length() <= MAX_TEXT_CHARS ? text : text.substring(0, MAX_TEXT_CHARS) + "...";
     }
 }

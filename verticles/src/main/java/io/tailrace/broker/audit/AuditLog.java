@@ -35,11 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes denied requests and administrative changes, with their users, to the topic {@value #TOPIC} within a second. Up to
- * {@value #WAITING_MAX} events wait while it cannot be written. Beyond that the oldest are dropped, and their number is written
- * instead. No request waits for it.
+ * Writes denied requests and administrative changes, with their users, to the topic {@value #TOPIC} within a second. Up
+ * to {@value #MAX_PENDING_EVENTS} events wait while it cannot be written. Beyond that the oldest are dropped, and their number
+ * is written instead. No request waits for it.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class AuditLog {
 
@@ -47,10 +47,10 @@ public final class AuditLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
-    private static final int WAITING_MAX = 10_000;
-    private static final int BATCH_MAX = 500;
-    private static final int REPLICAS_MAX = 3;
-    private static final long GATHER_MS = 200;
+    private static final int MAX_PENDING_EVENTS = 10_000;
+    private static final int MAX_BATCH_EVENTS = 500;
+    private static final int MAX_REPLICAS = 3;
+    private static final long LINGER_MS = 200;
     private static final long RETRY_MS = 1_000;
     private static final long TIMEOUT_MS = 10_000;
     private static final short ACKS_ALL = -1;
@@ -78,17 +78,17 @@ public final class AuditLog {
         this.controller = controller;
     }
 
-    /** The same rules, with what they refuse noted. */
+    /** Wraps an authorizer so that its denials are audited. */
     public Authorizer watch(Authorizer rules) {
         return new AuditedAuthorizer(rules, this);
     }
 
-    /** The same API, with what it changes noted if that is an administrator's business. */
+    /** Wraps an administrative API so that its changes are audited. Other APIs are returned unchanged. */
     public <Q extends ApiMessage> KafkaApi<Q> watch(KafkaApi<Q> api) {
         return AdminActs.isAdministrative(api.key()) ? new WatchedApi<>(api, new Changes()) : api;
     }
 
-    /** A login failed. */
+    /** Records a failed login. */
     public void loginRefused(RequestContext context, String mechanism, String reason) {
         refused(context, "LOGIN", "LISTENER", context.listener(), "AUTHENTICATION_FAILED", mechanism + ": " + reason);
     }
@@ -101,7 +101,7 @@ public final class AuditLog {
         }
     }
 
-    /** Something that came by the gateway. */
+    /** Records an event from the gateway. */
     public synchronized void gateway(AccessEvent access) {
         AuditEvent event = AuditEvent.of(access);
         if (!access.isDone()) {
@@ -114,9 +114,9 @@ public final class AuditLog {
     }
 
     private void addUnlessRepeated(Repeats known, AuditEvent event) {
-        Repeats.Deed deed = new Repeats.Deed(
+        Repeats.EventKey eventKey = new Repeats.EventKey(
                 event.principal(), event.host(), event.operation(), event.resourceType(), event.resource());
-        if (known.isNew(deed, event.timeMs())) {
+        if (known.isNew(eventKey, event.timeMs())) {
             add(event);
         }
     }
@@ -146,14 +146,14 @@ public final class AuditLog {
     }
 
     private synchronized void add(AuditEvent event) {
-        if (waiting.size() == WAITING_MAX) {
+        if (waiting.size() == MAX_PENDING_EVENTS) {
             waiting.removeFirst();
             dropped++;
         }
         waiting.addLast(event);
         if (!writing) {
             writing = true;
-            writeIn(GATHER_MS);
+            writeIn(LINGER_MS);
         }
     }
 
@@ -169,7 +169,7 @@ public final class AuditLog {
         topic().compose(topic -> append(topic, batch)).onComplete(done -> {
             if (done.failed()) {
                 LOG.warn(
-                        "{} events for {} wait: {}",
+                        "could not write {} events to {}; retrying: {}",
                         batch.size(),
                         TOPIC,
                         done.cause().getMessage());
@@ -186,7 +186,7 @@ public final class AuditLog {
                     System.currentTimeMillis(), "", "", "", "", "DROPPED", "", "", dropped + " events", "NONE"));
             dropped = 0;
         }
-        while (batch.size() < BATCH_MAX && !waiting.isEmpty()) {
+        while (batch.size() < MAX_BATCH_EVENTS && !waiting.isEmpty()) {
             batch.add(waiting.removeFirst());
         }
         writing = !batch.isEmpty();
@@ -195,7 +195,7 @@ public final class AuditLog {
 
     private synchronized void putBack(List<AuditEvent> batch) {
         batch.reversed().forEach(waiting::addFirst);
-        while (waiting.size() > WAITING_MAX) {
+        while (waiting.size() > MAX_PENDING_EVENTS) {
             waiting.removeFirst();
             dropped++;
         }
@@ -211,12 +211,12 @@ public final class AuditLog {
                 .compose(done -> metadata.image()
                         .topic(TOPIC)
                         .map(Future::succeededFuture)
-                        .orElseGet(() -> Future.failedFuture("the topic is not there yet")));
+                        .orElseGet(() -> Future.failedFuture("the topic does not exist yet")));
     }
 
     private static NewTopic creation(ClusterImage image) {
         long nodes = ScalingNodes.placeable(image);
-        return new NewTopic(TOPIC, 1, Math.clamp(nodes, 1, REPLICAS_MAX), new TreeMap<>(), Map.of());
+        return new NewTopic(TOPIC, 1, Math.clamp(nodes, 1, MAX_REPLICAS), new TreeMap<>(), Map.of());
     }
 
     private Future<Void> append(TopicImage topic, List<AuditEvent> events) {

@@ -4,37 +4,37 @@ package io.tailrace.broker.audit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Filters out repeated events: clients retry denied requests, some of them many times a second. Pure; one thread at a time. */
+/** Filters out repeated events: clients retry denied requests, some of them many times a second. Not thread-safe. */
 final class Repeats {
 
-    private static final int REMEMBERED_MAX = 1_000;
+    private static final int MAX_ENTRIES = 1_000;
 
-    /** What is the same from one time to the next. */
-    record Deed(String principal, String host, String operation, String resourceType, String resource) {}
+    /** The fields that identify a repeated event. */
+    record EventKey(String principal, String host, String operation, String resourceType, String resource) {}
 
     private final long windowMs;
 
-    /** When each was last logged, the oldest first. */
-    private final Map<Deed, Long> reportedAtMs = new LinkedHashMap<>() {
+    /** When each event was last logged, oldest first. */
+    private final Map<EventKey, Long> reportedAtMs = new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Deed, Long> eldest) {
-            return size() > REMEMBERED_MAX;
+        protected boolean removeEldestEntry(Map.Entry<EventKey, Long> eldest) {
+            return size() > MAX_ENTRIES;
         }
     };
 
-    /** @param windowMs how long a repetition is not logged */
+    /** @param windowMs how long repetitions are suppressed */
     Repeats(long windowMs) {
         this.windowMs = windowMs;
     }
 
-    /** Whether to log it, because the last time was long enough ago. */
-    boolean isNew(Deed deed, long nowMs) {
-        Long last = reportedAtMs.get(deed);
+    /** Returns true if the event should be logged, because it was not logged within the window. */
+    boolean isNew(EventKey eventKey, long nowMs) {
+        Long last = reportedAtMs.get(eventKey);
         if (last != null && nowMs - last < windowMs) {
             return false;
         }
-        reportedAtMs.remove(deed);
-        reportedAtMs.put(deed, nowMs);
+        reportedAtMs.remove(eventKey);
+        reportedAtMs.put(eventKey, nowMs);
         return true;
     }
 }

@@ -20,9 +20,9 @@ final class Banner {
     private Banner() {}
 
     /**
-     * Prints it.
+     * Prints the banner.
      *
-     * @param ports in use, by listener name
+     * @param ports the bound ports by listener name
      */
     static void print(BrokerConfig config, Map<String, Integer> ports, PrintStream out) {
         StringBuilder text = new StringBuilder();
@@ -66,7 +66,10 @@ final class Banner {
         out.println(text);
     }
 
-    /** As it is typed from where the node was started: a service, or a container, is elsewhere than its programs. */
+    /**
+     * Returns the path of a script as the user must type it. A service or container runs outside the installation
+     * directory.
+     */
     private static String command(String name, String shellEnding) {
         Path script = File.separatorChar == '/'
                 ? Path.of("bin", name + shellEnding)
@@ -78,7 +81,7 @@ final class Banner {
         return "  " + (typed.contains(" ") ? '"' + typed + '"' : typed);
     }
 
-    /** One that wants neither a certificate nor a password, if there is one. */
+    /** Returns the first listener that needs neither TLS nor a password, or else the first listener. */
     private static ListenerAddress easiest(List<ListenerAddress> listeners) {
         return listeners.stream()
                 .filter(it -> !it.isEncrypted() && !it.asksForPassword())
@@ -86,7 +89,7 @@ final class Banner {
                 .orElse(listeners.get(0));
     }
 
-    /** The advertised address, or else the one that the listener is bound to. */
+    /** Returns the advertised address, or else the one that the listener is bound to. */
     private static String dialled(ListenerAddress bound, BrokerConfig config, Map<String, Integer> ports) {
         return config.listeners().advertised().stream()
                 .filter(advertised -> advertised.name().equals(bound.name()))

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 
-/** The commands that talk to a cluster, as a process of their own has them. */
+/** Runs the commands that talk to a cluster, with this process's streams and exit code. */
 public final class ClientCommands {
 
     private static final String LOGGING = "slf4j.provider";
@@ -20,9 +20,10 @@ public final class ClientCommands {
     private ClientCommands() {}
 
     /**
-     * Does what was typed and ends the process; returns if it is a command that runs a node, or the bench.
+     * Runs a client command and ends the process. It returns for the node's commands and the bench.
      *
-     * <p>Halts, as an orderly exit looks for a logger in all jars first: that is half of what a short command costs. Nothing is left to do then.
+     * <p>It halts the JVM, because an orderly exit searches all jars for a logger, which is half the cost of a short
+     * command. Nothing needs cleanup at that point.
      */
     public static void run(String... typed) {
         if (List.of(typed).equals(CommandTraining.WORDS)) {
@@ -39,7 +40,7 @@ public final class ClientCommands {
         }
     }
 
-    /** They say what is wrong in a sentence of their own: libraries log nothing meanwhile. */
+    /** Runs a command with library logging disabled, because commands print their own error messages. */
     static OptionalInt run(PrintStream out, String... typed) {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty(LOGGING, "org.slf4j.helpers.NOP_FallbackServiceProvider");
@@ -48,14 +49,14 @@ public final class ClientCommands {
         return done;
     }
 
-    /** Not read from the other parser, whose classes are most of what a command would cost. */
+    /** Lists picocli's commands by hand, because loading its classes would dominate a command's run time. */
     private static Map<String, String> elsewhere() {
         Map<String, String> commands = new LinkedHashMap<>();
         commands.put("start", "Starts a broker. It needs no configuration.");
         commands.put("stop", "Stops the brokers of this installation.");
         commands.put("restore", "Restores a cluster or a topic from the backup.");
         commands.put("bench", "Measures a broker, or compares two.");
-        commands.put("warm-up", ""); // the launcher's
+        commands.put("warm-up", ""); // hidden; only the launcher uses it
         return commands;
     }
 }

@@ -19,14 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * {@code tailrace warm-up commands}: runs the commands that are used most, so that the JVM can record their classes for an archive. The node that they talk to is another process, as its classes would
- * make the archive ten times as large, and commands slower.
+ * {@code tailrace warm-up commands}: runs the commands that are used most, so that the JVM can record their classes for
+ * an archive. Their node runs in another process, because its classes would make the archive ten times as large and
+ * commands slower.
  */
 final class CommandTraining {
 
     static final List<String> WORDS = List.of("warm-up", "commands");
 
-    /** Ten a second: the launcher has this done at the lowest priority. */
+    /** Two minutes at ten attempts per second, because the launcher runs this at the lowest priority. */
     private static final int ATTEMPTS = 1_200;
 
     private CommandTraining() {}
@@ -55,7 +56,7 @@ final class CommandTraining {
                     .redirectOutput(log.toFile());
             builder.environment()
                     .keySet()
-                    .removeIf(name -> name.startsWith("TAILRACE_")); // they may set it up otherwise
+                    .removeIf(name -> name.startsWith("TAILRACE_")); // they are meant for the real node
             Process node = builder.start();
             try {
                 return train(node, "localhost:" + port, log);
@@ -80,7 +81,7 @@ final class CommandTraining {
         while (ClientCommands.run(nowhere, "topics", "-s", server).orElse(0) != 0) {
             if (++attempts > ATTEMPTS || node.waitFor(100, TimeUnit.MILLISECONDS)) {
                 System.setErr(err);
-                err.println("tailrace: the node that commands are to talk to does not start:");
+                err.println("tailrace: the node for the warm-up did not start:");
                 err.println(Files.readString(log));
                 return 1;
             }

@@ -5,7 +5,7 @@ import io.tailrace.client.cli.BenchCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Commands that run a node, and the bench, as picocli reads them from the words of the command line. */
+/** The picocli root for the node's commands and the bench. */
 @Command(
         name = "tailrace",
         description = "A Kafka-compatible event-streaming broker.",

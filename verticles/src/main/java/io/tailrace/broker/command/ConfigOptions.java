@@ -33,7 +33,7 @@ final class ConfigOptions {
             description = "sets a key, overriding file and environment; can be repeated")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
-    /** For picocli, which fills them in. */
+    /** For picocli, which sets the fields. */
     ConfigOptions() {}
 
     ConfigOptions(@Nullable Path file, Map<String, String> overrides) {
@@ -51,9 +51,9 @@ final class ConfigOptions {
     }
 
     /**
-     * Reads all layers.
+     * Loads the configuration from the file, the environment and the overrides.
      *
-     * @throws io.tailrace.broker.config.ConfigException if they cannot be used
+     * @throws io.tailrace.broker.config.ConfigException if it is invalid
      */
     BrokerConfig load(Map<String, String> environment) {
         ConfigLoader loader = new ConfigLoader();
@@ -61,7 +61,7 @@ final class ConfigOptions {
         return loader.environment(environment).overrides(overrides).load();
     }
 
-    /** A file that was asked for must be there; the one of the installation need not. */
+    /** Returns the configuration file. An explicitly named file must exist; the installation's default is optional. */
     private Optional<Path> file(Map<String, String> environment) {
         Optional<Path> asked = Optional.ofNullable(file)
                 .or(() ->

@@ -8,14 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Help;
 
-/** What becomes of an exception that ends a command: one readable line where the operator can act, a trace where only we can. */
+/** Reports the exception that ends a command: one line if the operator can fix it, and a stack trace otherwise. */
 public final class Failures {
 
     private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
 
     private Failures() {}
 
-    /** Prints or logs it, and returns the exit code. */
+    /** Prints or logs the failure, and returns the exit code. */
     public static int handle(Exception failure, String command) {
         if (failure instanceof ConfigException || failure instanceof RefusedException) {
             System.err.println(Help.defaultColorScheme(Help.Ansi.AUTO).errorText("tailrace: " + failure.getMessage()));
@@ -29,7 +29,7 @@ public final class Failures {
         return 1;
     }
 
-    /** What a broker said, or why there is none to say anything. */
+    /** Returns the broker's error message, or that of the connection failure. */
     private static String message(Exception failure) {
         Throwable cause = failure.getCause() instanceof IOException ? failure.getCause() : failure;
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();

@@ -9,11 +9,11 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code start} that needs no parser: the word, and its options each followed by its value, as scripts, containers and people write it.
+ * A fast path for {@code start} followed only by simple option and value pairs.
  *
- * <p>It exists beside picocli for speed. The JVM's archive cannot hold picocli's classes, and the JVM creates proxies for its
- * annotations at each start. That was a quarter of the cost of a start. All other command lines, including help and mistakes, go
- * to picocli, so only one place explains usage.
+ * <p>It exists beside picocli for speed. The JVM's archive cannot hold picocli's classes, and the JVM creates proxies
+ * for its annotations at each start. That was a quarter of the cost of a start. All other command lines, including help
+ * and mistakes, go to picocli, so only one place explains usage.
  */
 public final class PlainStart {
 
@@ -32,7 +32,7 @@ public final class PlainStart {
         }
     }
 
-    /** The options, as picocli would read them; nothing if the words are not plain. */
+    /** Returns the options as picocli would parse them, or empty if the fast path does not apply. */
     static Optional<ConfigOptions> read(String... words) {
         if (words.length % 2 == 0 || !words[0].equals("start")) {
             return Optional.empty();
@@ -47,7 +47,7 @@ public final class PlainStart {
             switch (words[i]) {
                 case "-c", "--config" -> {
                     if (file != null) {
-                        return Optional.empty(); // once is enough, says picocli
+                        return Optional.empty(); // picocli reports the repeated option
                     }
                     file = Path.of(value);
                 }
@@ -66,7 +66,7 @@ public final class PlainStart {
         return Optional.of(new ConfigOptions(file, overrides));
     }
 
-    /** Not another option, nor a file of words, nor in quotes. */
+    /** Returns true if the value is not an option, an argument file or a quoted string. */
     private static boolean isPlain(String value) {
         return !value.isEmpty() && "-@\"'".indexOf(value.charAt(0)) < 0;
     }

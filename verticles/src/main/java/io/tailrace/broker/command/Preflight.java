@@ -20,26 +20,27 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What is looked at before anything starts, so that the operator reads one clear line and not the trace of whatever failed first.
+ * Checks the environment before the node starts, so that the operator gets one clear line instead of a stack trace.
  *
- * <p>None of it replaces a check: a port can be taken a moment later, and the listener will then say so too.
+ * <p>These checks do not replace the real ones: a port can still be taken a moment later, and the listener then reports
+ * that.
  */
 final class Preflight {
 
-    /** Below it a handful of clients and topics exhaust the node: each socket, and each open segment, takes one or more. */
-    static final long FEWEST_DESCRIPTORS = 4_096;
+    /** The minimum limit of open files. With less, a few clients and topics exhaust the file descriptors. */
+    static final long MIN_DESCRIPTORS = 4_096;
     /** Enough for trying Tailrace out; thousands of partitions and connections need 65,536. */
-    static final long ENOUGH_DESCRIPTORS = 10_000;
+    static final long RECOMMENDED_DESCRIPTORS = 10_000;
 
     private static final Path LIMITS = Path.of("/proc/self/limits");
 
     private Preflight() {}
 
     /**
-     * Looks at everything.
+     * Runs all checks.
      *
-     * @return what the operator should know, one line each
-     * @throws RefusedException on what would keep the node from working
+     * @return warnings for the operator, one line each
+     * @throws RefusedException if the node could not work
      */
     static List<String> check(BrokerConfig config) {
         List<String> warnings = new ArrayList<>(config.warnings());
@@ -57,17 +58,17 @@ final class Preflight {
         return warnings;
     }
 
-    /** What is missing on a listener that others can reach. */
+    /** Returns a warning if a listener that other machines can reach lacks ACLs or encryption. */
     static Optional<String> exposure(ListenerAddress address, SecurityConfig security) {
         String reachable = "listener " + address + " is reachable from outside this machine, ";
-        boolean asksWho = address.asksForPassword()
+        boolean authenticates = address.asksForPassword()
                 || Optional.ofNullable(security.tls().get(address.name()))
                         .filter(tls -> tls.clientAuth().equals("required"))
                         .isPresent();
         if (security.acls().isEmpty()) {
             return Optional.of(
                     reachable
-                            + (asksWho
+                            + (authenticates
                                     ? "without rules of access: any client with a password or certificate can read, write and"
                                             + " delete everything"
                                     : "without access control: any client that reaches it can read, write and delete everything"));
@@ -79,17 +80,20 @@ final class Preflight {
     }
 
     static void descriptors(long limit, List<String> warnings) {
-        if (limit < FEWEST_DESCRIPTORS) {
-            throw new RefusedException("the limit of open files is " + limit + "; a broker needs " + FEWEST_DESCRIPTORS
+        if (limit < MIN_DESCRIPTORS) {
+            throw new RefusedException("the limit of open files is " + limit + "; a broker needs " + MIN_DESCRIPTORS
                     + " or more, better 65536. Raise it with ulimit -n, or LimitNOFILE of systemd");
         }
-        if (limit < ENOUGH_DESCRIPTORS) {
+        if (limit < RECOMMENDED_DESCRIPTORS) {
             warnings.add("the limit of open files is " + limit + ": some thousand connections and partitions reach it."
                     + " Raise it with ulimit -n, or LimitNOFILE of systemd");
         }
     }
 
-    /** The soft limit, which the JVM has raised to the hard one by itself; empty if the system reports or sets none. */
+    /**
+     * Returns the soft limit of open files, which the JVM has raised to the hard limit. Returns empty if it is unknown
+     * or unlimited.
+     */
     static OptionalLong openFiles(Path limits) {
         if (!Files.isReadable(limits)) {
             return OptionalLong.empty();
@@ -106,7 +110,7 @@ final class Preflight {
         }
     }
 
-    /** One directory of several may be offline; without any there is nothing to serve. */
+    /** Requires at least one writable directory. The others may be offline. */
     static void writable(String key, List<Path> dirs) {
         if (dirs.stream().noneMatch(Preflight::isWritable)) {
             throw new RefusedException(key + ": the user " + System.getProperty("user.name") + " may not write to "
@@ -115,7 +119,7 @@ final class Preflight {
         }
     }
 
-    /** A directory that is not there yet is made in the nearest one that is. */
+    /** Checks the directory or, if it does not exist yet, its nearest existing parent. */
     private static boolean isWritable(Path dir) {
         Path there = dir.toAbsolutePath();
         while (there != null && !Files.exists(there)) {
@@ -139,7 +143,7 @@ final class Preflight {
         }
     }
 
-    /** One of them is needed only after the node serves: that it is taken is to be known before. */
+    /** Checks all three cluster ports now, because one of them is bound only after the node has started serving. */
     static void clusterPorts(PeerAddress listener) {
         for (int port : List.of(listener.port(), listener.membershipPort(), listener.busPort())) {
             try {

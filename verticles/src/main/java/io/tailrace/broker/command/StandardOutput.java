@@ -10,8 +10,8 @@ import java.nio.channels.FileLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Standard output that keeps the reason if it cannot be written, which a {@link java.io.PrintStream} does not. If it is a pipe, it also notices that
- * its reader has closed it, as {@code head} does: then {@link #flush} fails, though nothing is left to write.
+ * Standard output that keeps the cause of a write failure, unlike {@link java.io.PrintStream}. It also detects that the
+ * reader of a pipe has closed it, as {@code head} does: {@link #flush} then fails even with nothing to write.
  */
 final class StandardOutput extends FileOutputStream {
 
@@ -36,7 +36,7 @@ final class StandardOutput extends FileOutputStream {
             poll.setAccessible(true);
             return poll;
         } catch (ReflectiveOperationException | RuntimeException closed) {
-            return null; // a closed pipe is noticed with the next write then
+            return null; // the next write then detects a closed pipe
         }
     }
 
@@ -57,7 +57,7 @@ final class StandardOutput extends FileOutputStream {
         }
     }
 
-    /** The reason why not all output was written; null if it was, or if its reader has closed it, because it has read enough. */
+    /** Returns the write failure, or null if there was none or the reader merely closed the pipe. */
     @Nullable
     IOException failure() {
         return failure == null || isClosedByReader() || IS_WINDOWS && !isFile() ? null : failure;
@@ -71,7 +71,7 @@ final class StandardOutput extends FileOutputStream {
         }
     }
 
-    /** Windows locks files, but neither pipes nor consoles. */
+    /** Returns true if the output is a file. Windows can lock files, but not pipes or consoles. */
     private boolean isFile() {
         try {
             FileLock lock = getChannel().tryLock();

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * {@code tailrace start}: one node in this process, until a signal, or until it can go on no longer.
+ * {@code tailrace start}: runs one node in this process until a signal or a fatal error.
  *
  * <p>SIGTERM and Ctrl-C stop it cleanly; the process then ends with the code that shells expect of a signal (143, 130).
  */
@@ -53,13 +53,13 @@ public final class StartCommand implements Callable<Integer> {
         Thread stop = new Thread(() -> stop(broker), "stop");
         Runtime.getRuntime().addShutdownHook(stop);
         Throwable reason = await(broker.broken());
-        LOG.error("the node cannot go on", reason);
+        LOG.error("stopping the node after a fatal error", reason);
         Runtime.getRuntime().removeShutdownHook(stop);
         stop(broker);
         return 1;
     }
 
-    /** A node that serves, and has said so. */
+    /** Starts a node, waits until it serves, and prints the banner. */
     static Broker serve(BrokerConfig config) throws InterruptedException {
         Preflight.check(config).forEach(LOG::warn);
         Broker broker = started(Broker.start(config));
@@ -67,7 +67,10 @@ public final class StartCommand implements Callable<Integer> {
         return broker;
     }
 
-    /** A first start on a busy machine loads classes for seconds; there is nothing to be done about it. */
+    /**
+     * Waits for the start. It suppresses blocked-thread warnings meanwhile, because class loading can take seconds on a
+     * busy machine.
+     */
     private static Broker started(Future<Broker> starting) throws InterruptedException {
         if (LoggerFactory.getLogger("io.vertx.core.impl.BlockedThreadChecker")
                 instanceof ch.qos.logback.classic.Logger checker) {

@@ -13,7 +13,6 @@ import picocli.CommandLine.Command;
         description = "Stops the brokers of this installation, and waits until they have ended.")
 public final class StopCommand implements Callable<Integer> {
 
-    /** For picocli. */
     public StopCommand() {}
 
     @Override

@@ -5,7 +5,7 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 
-/** {@code tailrace version}: of Tailrace, and of the JVM it runs on. */
+/** {@code tailrace version}: prints the versions of Tailrace and the JVM. */
 @Command(name = "version", description = "Print the version.")
 public final class VersionCommand implements Runnable {
 
@@ -22,11 +22,11 @@ public final class VersionCommand implements Runnable {
         System.out.println(version());
     }
 
-    /** Of Tailrace with its commit, and of the JVM. */
+    /** Returns the versions of Tailrace, with its commit, and of the JVM. */
     static String version() {
         String ours =
                 Objects.requireNonNullElse(VersionCommand.class.getPackage().getImplementationVersion(), "development");
-        // The build leaves the variable as it is where there is no git repository.
+        // Outside a git repository, the build leaves the commit placeholder unexpanded.
         return "tailrace " + ours.replaceFirst(" commit \\$\\{.*", "") + " (Java " + Runtime.version() + ")";
     }
 }

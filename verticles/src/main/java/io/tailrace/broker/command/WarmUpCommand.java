@@ -37,9 +37,11 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 
 /**
- * {@code tailrace warm-up}: starts a node on empty storage in the way of {@link StartCommand}, lets clients create, produce and fetch, and stops
- * it; then the same with two nodes of a cluster. The launcher runs it once under the JVM's recorder, so that the classes of all that, loaded and linked, are in the archive that later starts
- * load. Hence producers with and without acknowledgement of all, and topics that are synced and that are not: some requests of each kind.
+ * {@code tailrace warm-up}: the training run for the JVM's class archive. It starts a node on empty storage like
+ * {@link StartCommand}, creates topics, produces, fetches and stops. It then repeats that with a cluster of two nodes.
+ *
+ * <p>The launcher runs it once, and later starts load the recorded classes. To cover the common paths, it uses both
+ * acks=1 and acks=all, and both synced and unsynced topics.
  */
 @Command(
         name = "warm-up",
@@ -53,13 +55,16 @@ public final class WarmUpCommand implements Callable<Integer> {
     private static final int RECORDS = 2_000;
     private static final int RECORD_BYTES = 1_000;
 
-    /** A few records a batch: requests are what counts. */
+    /** Small batches, because the training needs many requests, not many bytes. */
     private static final int BATCH_BYTES = 8 << 10;
 
-    /** Of a node in a cluster: that of the cluster, the two after it, and one for clients, which the others must know beforehand. */
+    /**
+     * The ports per cluster node: three for the cluster, and a fixed one for clients, which other nodes must know in
+     * advance.
+     */
     private static final int PORTS = 4;
 
-    private static final long PATIENCE_S = 60;
+    private static final long START_TIMEOUT_S = 60;
 
     private static final String ANY_PORT = "PLAINTEXT://localhost:0";
 
@@ -73,7 +78,7 @@ public final class WarmUpCommand implements Callable<Integer> {
             try {
                 serveTogether(data);
             } catch (ExecutionException | TimeoutException | IOException e) {
-                LOG.warn("nodes of a cluster will start more slowly", e); // what was recorded before is worth having
+                LOG.warn("nodes of a cluster will start more slowly", e); // keep the classes recorded so far
             }
         } finally {
             delete(data);
@@ -81,41 +86,41 @@ public final class WarmUpCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** Two nodes of one cluster: membership, elections, copying. */
+    /** Runs a cluster of two nodes, to cover membership, elections and replication. */
     private static void serveTogether(Path data) throws Exception {
         int first = freePorts(2 * PORTS);
-        List<String> places = List.of("127.0.0.1:" + first, "127.0.0.1:" + (first + PORTS));
+        List<String> addresses = List.of("127.0.0.1:" + first, "127.0.0.1:" + (first + PORTS));
         List<CompletableFuture<Broker>> starting = new ArrayList<>();
-        for (int node = 1; node <= places.size(); node++) {
-            Map<String, String> seat = Map.of(
+        for (int node = 1; node <= addresses.size(); node++) {
+            Map<String, String> settings = Map.of(
                     "node.id",
                     Integer.toString(node),
                     "listeners",
                     "PLAINTEXT://localhost:" + (first + node * PORTS - 1),
                     "cluster.listener",
-                    places.get(node - 1),
+                    addresses.get(node - 1),
                     "controller.quorum.bootstrap.servers",
-                    String.join(",", places),
+                    String.join(",", addresses),
                     "cluster.secret",
                     "of this training run only",
                     "controlled.shutdown.enable",
                     "false");
             Path folder = data.resolve("node-" + node);
             starting.add(CompletableFuture.supplyAsync(
-                    () -> startUnchecked(folder, seat), task -> new Thread(task).start()));
+                    () -> startUnchecked(folder, settings), task -> new Thread(task).start()));
         }
-        // Each waits for the other, for ever if that one cannot start.
+        // Fail at the first error, because each node would wait forever for the other.
         CompletableFuture<Object> oneFailed = new CompletableFuture<>();
         starting.forEach(node -> node.exceptionally(failure -> {
             oneFailed.completeExceptionally(failure);
             return null;
         }));
         CompletableFuture<Void> allServe = CompletableFuture.allOf(starting.toArray(CompletableFuture[]::new));
-        CompletableFuture.anyOf(allServe, oneFailed).get(PATIENCE_S, TimeUnit.SECONDS);
+        CompletableFuture.anyOf(allServe, oneFailed).get(START_TIMEOUT_S, TimeUnit.SECONDS);
         serve(starting.stream().map(CompletableFuture::join).toList());
     }
 
-    /** The first of so many ports in a row that are free now. */
+    /** Returns the first of {@code count} consecutive free ports. */
     private static int freePorts(int count) throws IOException {
         for (int first = 20_000; ; first += count) {
             if (IntStream.range(first, first + count).allMatch(WarmUpCommand::isFree)) {
@@ -144,7 +149,7 @@ public final class WarmUpCommand implements Callable<Integer> {
         Path file = Files.writeString(Files.createDirectories(folder).resolve("node.properties"), "http.port=0\n");
         Map<String, String> overrides = new HashMap<>(settings);
         overrides.put("log.dirs", folder.resolve("data").toString());
-        // The environment says what the node is going to be, maybe one of a cluster: not this one.
+        // Ignore the environment, which configures the real node.
         return StartCommand.serve(new ConfigOptions(file, overrides).load(Map.of()));
     }
 
@@ -159,7 +164,7 @@ public final class WarmUpCommand implements Callable<Integer> {
         }
     }
 
-    /** Has clients do what they do, and stops the nodes. */
+    /** Runs the client workload, and then stops the nodes. */
     private static void serve(List<Broker> brokers) throws Exception {
         String bootstrap = brokers.stream()
                 .map(broker -> "localhost:" + port(broker, "PLAINTEXT"))

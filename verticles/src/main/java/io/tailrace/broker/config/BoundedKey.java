@@ -13,10 +13,10 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 record BoundedKey(Key<Integer> value, Key<Integer> min, Key<Integer> max) {
 
     /**
-     * @param groupKey the setting of a group; {@link GroupConfigs} has its default and documentation
-     * @param lowest that any of the three keys may be
-     * @param min default of the lower limit
-     * @param max default of the upper limit
+     * @param groupKey the name of the group's setting; {@link GroupConfigs} has its default and documentation
+     * @param lowest the lowest valid value of all three keys
+     * @param min the default of the lower limit
+     * @param max the default of the upper limit
      */
     static BoundedKey of(String groupKey, int lowest, int min, int max, String unit) {
         ConfigKey group = GroupConfigs.SCHEMA.key(groupKey).orElseThrow();

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * All settings of a node, checked and grouped by area. {@link ConfigLoader} makes it.
+ * All settings of a node, checked and grouped by area. {@link ConfigLoader} creates it.
  *
- * @param explicit the keys that were set in any layer above the defaults, as text; DescribeConfigs reports them as static
- *     configuration
- * @param warnings what the operator should know about keys that were read but do nothing here, one line each
+ * @param explicit the keys that were set in any layer above the defaults, as text; DescribeConfigs reports them as
+ *     static configuration
+ * @param warnings messages for the operator, such as about keys without effect, one line each
  */
 public record BrokerConfig(
         NodeConfig node,
@@ -29,7 +29,7 @@ public record BrokerConfig(
         Map<String, String> explicit,
         List<String> warnings) {
 
-    /** The topics in which coordinators and the schema registry keep their state. */
+    /** Returns the topics in which coordinators and the schema registry keep their state. */
     public List<InternalTopic> internalTopics() {
         return Stream.concat(
                         Stream.of(
@@ -41,9 +41,10 @@ public record BrokerConfig(
     }
 
     /**
-     * The same node after these keys were set at run time, which go before all others. Its warnings are about these alone.
+     * Returns this configuration with dynamic settings applied at the highest priority. Its warnings concern only those
+     * settings.
      *
-     * @throws ConfigException if a value cannot be
+     * @throws ConfigException if a value is invalid
      */
     public BrokerConfig with(Map<String, String> setAtRunTime) {
         BrokerConfig changed =
@@ -68,12 +69,12 @@ public record BrokerConfig(
                 news);
     }
 
-    /** What a node has with nothing set: loopback, port 9092, the folder {@code data}. */
+    /** Returns the default configuration: loopback, port 9092, and the directory {@code data}. */
     public static BrokerConfig defaults() {
         return of(Map.of());
     }
 
-    /** The defaults with these keys set; for tests and for embedding. The environment is not read. */
+    /** Returns the defaults with these overrides, for tests and embedding. The environment is not read. */
     public static BrokerConfig of(Map<String, String> values) {
         return new ConfigLoader().overrides(values).load();
     }

@@ -5,7 +5,7 @@ import io.tailrace.broker.log.CleanerRules;
 import java.util.List;
 import org.apache.kafka.common.config.ConfigDef.Type;
 
-/** Whether and how topics with {@code cleanup.policy=compact} are compacted. */
+/** The log cleaner's settings, for topics with {@code cleanup.policy=compact}. */
 public record CleanerConfig(boolean isEnabled, CleanerRules rules) {
 
     static final Key<Boolean> ENABLE =

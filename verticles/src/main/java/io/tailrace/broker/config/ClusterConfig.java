@@ -17,24 +17,23 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How this node is one of several.
+ * The settings for running as part of a cluster.
  *
- * @param listener what to bind for other nodes; empty for a node alone
- * @param advertised where other nodes reach it
- * @param bootstrap the cluster addresses of all nodes that are known beforehand; a name may stand for several
- * @param beginNodes how many nodes there are when the cluster begins; 0 for as many as {@code bootstrap} has entries
- * @param secret what all nodes of the cluster know; empty only for a node alone
- * @param tls whether nodes encrypt what they say to each other
- * @param certificates the certificate that this node presents instead of its own generated one, and further certificates that it
- *     trusts
- * @param certificateFiles where those are
- * @param voters how many nodes vote in the metadata log; further ones follow it
- * @param replicaLagMaxMs a follower that was not caught up for so long is out of sync
- * @param replacementMs the replicas of a node that is away for so long are replaced; 0 for never
- * @param shutdownMs how long a clean stop waits for others to take over; 0 not to hand over
- * @param shutdownWaitMs how much longer it waits while other nodes cannot do without this one
- * @param moveBytesPerSecond what this node copies at most for replicas that move to it; 0 for no limit
- * @param moveDiskMaxPercent moves fill disks up to this part
+ * @param listener the address to bind for other nodes; empty for a standalone node
+ * @param advertised the address that other nodes connect to
+ * @param bootstrap the cluster addresses of the known nodes; a name may resolve to several
+ * @param beginNodes the number of nodes that form a new cluster; 0 for the number of {@code bootstrap} entries
+ * @param secret the secret that all nodes share; empty only for a standalone node
+ * @param tls whether traffic between nodes is encrypted
+ * @param certificates a certificate to present instead of the generated one, and further certificates to trust
+ * @param certificateFiles the files of those certificates
+ * @param voters the number of voters of the metadata log; further nodes are observers
+ * @param replicaLagMaxMs the time after which a lagging follower leaves the ISR
+ * @param replacementMs the time after which an absent node's replicas are replaced; 0 for never
+ * @param shutdownMs how long a clean shutdown waits to hand over leadership; 0 to skip that
+ * @param shutdownWaitMs how much longer it waits while the cluster still depends on this node
+ * @param moveBytesPerSecond the rate limit for replicas that move to this node; 0 for no limit
+ * @param moveDiskMaxPercent the disk usage up to which replicas are moved to this node
  */
 public record ClusterConfig(
         Optional<PeerAddress> listener,
@@ -189,11 +188,11 @@ public record ClusterConfig(
             MOVE_RATE,
             MOVE_DISK);
 
-    /** In place of a listener's name, before the keys of certificates. */
+    /** The listener name in the TLS keys for traffic between nodes. */
     private static final String NODES = "cluster";
 
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");
-    private static final int SECRET_LENGTH_LEAST = 16;
+    private static final int MIN_SECRET_LENGTH = 16;
     private static final long SHUTDOWN_MS = 10_000;
 
     public ClusterConfig {
@@ -231,7 +230,7 @@ public record ClusterConfig(
                     "controller.quorum.bootstrap.servers is set, but cluster.listener is not: other nodes could"
                             + " not answer this one");
         }
-        if (listener.isPresent() && secret.length() < SECRET_LENGTH_LEAST) {
+        if (listener.isPresent() && secret.length() < MIN_SECRET_LENGTH) {
             settings.problem(
                     "cluster.listener is set, so cluster.secret (or cluster.secret.file) must be " + SECRET.allowed());
         }
@@ -242,7 +241,7 @@ public record ClusterConfig(
         return of(settings, listener, advertised, bootstrap, secret);
     }
 
-    /** The cluster that a file of Kafka's describes. */
+    /** Derives the cluster settings from Kafka's quorum keys. */
     private static ClusterConfig ofKafka(Settings settings, KafkaVoters voters) {
         Optional<PeerAddress> own = voters.own();
         if (own.isEmpty()) {
@@ -254,7 +253,7 @@ public record ClusterConfig(
             secret = voters.secret();
             own.ifPresent(it -> settings.warning("cluster.secret is not set: any process that reaches ports "
                     + it.port() + " to " + it.busPort() + " of this node may act as a node of the cluster"));
-        } else if (secret.length() < SECRET_LENGTH_LEAST) {
+        } else if (secret.length() < MIN_SECRET_LENGTH) {
             settings.problem("cluster.secret must be " + SECRET.allowed());
         }
         Optional<PeerAddress> bound =
@@ -294,7 +293,10 @@ public record ClusterConfig(
                 settings.get(MOVE_DISK));
     }
 
-    /** A secret that is derived from public values proves nothing. */
+    /**
+     * Returns the TLS mode. TLS is off without a configured secret, because one derived from public values proves
+     * nothing.
+     */
     private static NodeTls.Mode tls(Settings settings) {
         NodeTls.Mode wanted = NodeTls.Mode.valueOf(settings.get(TLS).toUpperCase(Locale.ROOT));
         if (settings.get(SECRET).isPresent() || settings.get(SECRET_FILE).isPresent()) {
@@ -306,7 +308,10 @@ public record ClusterConfig(
         return NodeTls.Mode.OFF;
     }
 
-    /** The address that this machine's name leads to, as a container's does; empty if that is none for others. */
+    /**
+     * Returns the address of this machine's host name, as in a container. Returns empty if other machines cannot use
+     * it.
+     */
     private static Optional<String> ownHost() {
         try {
             InetAddress own = InetAddress.getLocalHost();
@@ -318,7 +323,7 @@ public record ClusterConfig(
         }
     }
 
-    /** As Kafka's own server.properties for one node says it: {@code localhost:9093}. */
+    /** Returns true for a single loopback entry, such as {@code localhost:9093} in Kafka's own server.properties. */
     private static boolean isAlone(List<PeerAddress> bootstrap) {
         return bootstrap.size() == 1 && LOOPBACK.contains(bootstrap.getFirst().host());
     }
@@ -345,12 +350,12 @@ public record ClusterConfig(
         }
     }
 
-    /** Whether this node is made to be one of several. */
+    /** Returns true if this node is configured as part of a cluster. */
     public boolean isClustered() {
         return listener.isPresent();
     }
 
-    /** The secret is not for logs. */
+    /** Omits the secret. */
     @Override
     public String toString() {
         return "ClusterConfig[listener=" + listener + ", advertised=" + advertised + ", bootstrap=" + bootstrap + "]";

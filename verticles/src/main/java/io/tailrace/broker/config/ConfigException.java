@@ -3,7 +3,9 @@ package io.tailrace.broker.config;
 
 import java.util.List;
 
-/** The configuration cannot be used. The message lists every problem on a line of its own, ready for the terminal. */
+/**
+ * Thrown for an invalid configuration. The message lists every problem on a line of its own, ready for the terminal.
+ */
 public final class ConfigException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -15,7 +17,7 @@ public final class ConfigException extends RuntimeException {
         this.problems = List.copyOf(problems);
     }
 
-    /** Each without a line break. */
+    /** Returns the problems, one line each. */
     public List<String> problems() {
         return problems;
     }

@@ -23,19 +23,19 @@ import org.eclipse.microprofile.config.ConfigValue;
 import org.eclipse.microprofile.config.spi.ConfigSource;
 
 /**
- * Puts the layers over one another and reads a {@link BrokerConfig} from them: built-in defaults, below a file, below the environment, below
- * the command line. Of one key the highest layer counts.
+ * Builds a {@link BrokerConfig} from layers. In increasing priority they are the defaults, a file, the environment and
+ * the command line.
  *
- * <p>Used once, by one thread.
+ * <p>An instance is used once, by one thread.
  */
 public final class ConfigLoader {
 
     private static final String PREFIX = "TAILRACE_";
 
-    /** The image sets it. */
+    /** Enables Kafka's environment variables. The container image sets it. */
     private static final String KAFKA_VARIABLES = "TAILRACE_KAFKA_VARIABLES";
 
-    /** Variables that speak to the launcher, and to commands that talk to a cluster. */
+    /** Variables for the launcher and the client commands, which are not broker settings. */
     private static final Set<String> LAUNCHER = Set.of(
             "TAILRACE_JVM_OPTS",
             "TAILRACE_HOME",
@@ -58,10 +58,10 @@ public final class ConfigLoader {
 
     private static final String FROM_KAFKA_VARIABLES = "the environment (KAFKA_ variables)";
 
-    /** Where keys come from that were set while the node runs. */
+    /** The source name of dynamic settings, for messages. */
     static final String AT_RUN_TIME = "kafka-configs.sh";
 
-    /** Of the keys that Kafka's tools can set while a node runs, those that are not looked at then. */
+    /** Keys that are dynamic in Kafka, but that Tailrace reads only at startup. */
     private static final Set<String> READ_AT_START =
             Set.of("producer.id.expiration.ms", "group.consumer.assignment.interval.ms");
 
@@ -79,8 +79,8 @@ public final class ConfigLoader {
     }
 
     /**
-     * Takes the variables that begin with {@code TAILRACE_}; {@code TAILRACE_LOG_DIRS} sets {@code log.dirs}. In a container, which nothing but this node
-     * is in, those that images of Kafka take count too, below the others.
+     * Adds the variables that begin with {@code TAILRACE_}; {@code TAILRACE_LOG_DIRS} sets {@code log.dirs}. In the
+     * container image, the {@code KAFKA_} variables of Kafka's images apply too, with lower priority.
      */
     public ConfigLoader environment(Map<String, String> variables) {
         if (readsKafkaVariables(variables)) {
@@ -102,17 +102,17 @@ public final class ConfigLoader {
         return this;
     }
 
-    /** Whether the node stands in for one of Kafka's images, as Tailrace's image does. */
+    /** Returns true if the node accepts the variables of Kafka's images, as it does in Tailrace's image. */
     public static boolean readsKafkaVariables(Map<String, String> variables) {
         return Boolean.parseBoolean(variables.get(KAFKA_VARIABLES));
     }
 
-    /** The highest layer: {@code --override key=value} of the command line, or what embeds the broker. */
+    /** Adds the highest static layer: {@code --override key=value}, or the settings of an embedding program. */
     public ConfigLoader overrides(Map<String, String> values) {
         return add(values, "--override", OVERRIDES);
     }
 
-    /** Above all others: what was set with Kafka's tools while the node runs. */
+    /** Adds the dynamic settings, which override all other layers. */
     ConfigLoader runTime(Map<String, String> values) {
         return add(values, AT_RUN_TIME, RUN_TIME);
     }
@@ -189,7 +189,7 @@ public final class ConfigLoader {
         return new SmallRyeConfigBuilder().withSources(sources).build();
     }
 
-    /** As in Kafka's images, {@code listeners} follow {@code advertised.listeners} if only these are set, and the other way round. */
+    /** As in Kafka's images, adapts {@code listeners} if only {@code advertised.listeners} is set, and vice versa. */
     private void matchListeners() {
         SmallRyeConfig layered = layered();
         ConfigValue bound = layered.getConfigValue(ListenersConfig.LISTENERS.name());
@@ -205,9 +205,9 @@ public final class ConfigLoader {
         }
     }
 
-    /** Refuses names that mean nothing, and warns of those that mean something only to Kafka. */
+    /** Rejects unknown keys, and warns about Kafka's keys that have no effect here. */
     private void checkNames(Settings settings) {
-        // By what is said of them: a file of Kafka's has many, and a line for each would hide what matters.
+        // Group keys by reason: a Kafka file has many, and one line for each would hide important warnings.
         Map<String, List<String>> idle = new LinkedHashMap<>();
         written.forEach((name, source) -> {
             if (source.equals(AT_RUN_TIME) && READ_AT_START.contains(name)) {
@@ -228,15 +228,15 @@ public final class ConfigLoader {
                 settings.problem(
                         name + " from " + source + ": there is no such key; did you mean listener.name." + name + "?");
             } else if (protection.isPresent()) {
-                settings.problem(name + " from " + source + ": " + protection.get()
-                        + ", and the broker does not start as if it were; take the key out to run without");
+                settings.problem(
+                        name + " from " + source + ": " + protection.get() + "; remove the key to run without it");
             } else {
                 String unknown = name + " from " + source + ": there is no such key"
                         + DidYouMean.closest(name, KnownKeys.names())
                                 .map(meant -> "; did you mean " + meant + "?")
                                 .orElse("; conf/tailrace.properties lists them all");
                 if (source.equals(FROM_KAFKA_VARIABLES)) {
-                    settings.warning(unknown); // Kafka's images take any name, and files for them have such
+                    settings.warning(unknown); // Kafka's images ignore unknown names, so files for them often have some
                 } else {
                     settings.problem(unknown);
                 }

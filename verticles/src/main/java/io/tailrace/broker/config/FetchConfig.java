@@ -5,15 +5,15 @@ import java.util.List;
 import org.apache.kafka.common.config.ConfigDef.Type;
 
 /**
- * What a fetch may ask for.
+ * The settings for fetch requests.
  *
- * @param maxBytes of records in one answer
- * @param sessions incremental fetch sessions kept at once (KIP-227)
+ * @param maxBytes the maximum bytes of records in one response
+ * @param sessions the maximum number of incremental fetch sessions (KIP-227)
  * @param byRack whether consumers are sent to replicas in their rack (KIP-392)
  */
 public record FetchConfig(int maxBytes, int sessions, boolean byRack) {
 
-    /** What Kafka's selectors are called: the value is a class name there. */
+    /** The class names of Kafka's replica selectors, which are the valid values. */
     private static final String LEADER_SELECTOR = "org.apache.kafka.common.replica.LeaderSelector";
 
     private static final String RACK_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";

@@ -8,14 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keys of Kafka that do nothing here, so that a {@code server.properties} can be used as it is.
+ * Kafka's keys that have no effect here, so that an existing {@code server.properties} works unchanged.
  *
- * <p>Most are tuning or parts of another design: they cost one warning. A key that asks for protection which is not there must not be passed
- * over so lightly: the broker would run open while its operator believes it closed. It stops the start.
+ * <p>Most are tuning keys or belong to Kafka's design, and cause a warning. An unsupported security key stops the start
+ * instead, because the operator would believe that the broker is protected.
  */
 final class ForeignKeys {
 
-    /** Keys alike, and why they do nothing. */
+    /** A group of keys, and the reason why they have no effect. */
     private record Family(Pattern names, String why) {
 
         static Family of(String names, String why) {
@@ -43,23 +43,23 @@ final class ForeignKeys {
                     OWN_THREADS),
             Family.of(
                     "log\\.(cleaner|flush|dir\\.failure|initial)\\..*|log\\.message\\.(format|downconversion)\\..*|log\\.(deletion|index)\\..*",
-                    "the log store looks after this by itself"),
+                    "the log store manages this itself"),
             Family.of(
                     "(broker\\.(heartbeat|session)|initial\\.broker|unclean\\.leader|auto\\.leader|leader\\.imbalance|replica)\\..*",
-                    "this is not to be set here: the program has a fixed value"),
+                    "Tailrace uses a fixed value"),
             Family.of(
                     "(inter\\.broker|security\\.inter\\.broker)\\..*|sasl\\.mechanism\\.(inter\\.broker|controller)\\.protocol"
                             + "|ssl\\.endpoint\\.identification\\.algorithm|broker\\.id\\.generation\\.enable|reserved\\.broker\\.max\\.id",
                     "nodes find and reach one another in another way"),
-            Family.of("(group|share|streams)\\..*|offsets\\..*", "this part of group coordination is not there"),
-            Family.of("transaction.*|transactional.*|producer\\.id\\..*", "this part of transactions is not there"),
+            Family.of("(group|share|streams)\\..*|offsets\\..*", "this part of group coordination is not supported"),
+            Family.of("transaction.*|transactional.*|producer\\.id\\..*", "this part of transactions is not supported"),
             Family.of("remote\\..*|rlmm\\..*", "there is no tiered storage"),
             Family.of(
                     "metrics?\\..*|kafka\\.metrics\\..*|auto\\.include\\.jmx\\.reporter|telemetry\\..*|client\\.metrics\\..*",
                     "metrics are served at /metrics, and by JMX if JMX_PORT is set"),
             Family.of(
                     "(.*\\.)?purgatory\\..*|fetch\\.purgatory.*|delete\\.records\\.purgatory.*|producer\\.purgatory.*",
-                    "waiting requests wait in another way"),
+                    "Tailrace has no purgatories"),
             Family.of(
                     "(quota|alter\\.log\\.dirs|replication\\.quota|controller\\.quota|client\\.quota)\\..*",
                     "quotas are those that kafka-configs.sh sets, and are counted from second to second"),
@@ -72,17 +72,17 @@ final class ForeignKeys {
     private static final List<Family> PROTECTION = List.of(
             Family.of(
                     "(listener\\.name\\..*|ssl\\..*|sasl\\..*|password\\..*|.*\\.sasl\\..*|.*\\.ssl\\..*)",
-                    "this part of TLS and SASL is not there"),
+                    "this part of TLS and SASL is not supported"),
             Family.of(
                     "(authorizer\\..*|principal\\..*|delegation\\..*|early\\.authorizer\\..*|security\\.providers)",
-                    "this part of access control is not there"),
-            Family.of("(create\\.topic|alter\\.config)\\.policy\\.class\\.name", "classes of others cannot be loaded"));
+                    "this part of access control is not supported"),
+            Family.of("(create\\.topic|alter\\.config)\\.policy\\.class\\.name", "custom classes cannot be loaded"));
 
     private static final Pattern OF_LISTENER = Pattern.compile("listener\\.name\\.[^.]+\\.(.+)");
 
     private ForeignKeys() {}
 
-    /** Why a key of Kafka does nothing, where that does no harm. */
+    /** Returns the reason why a Kafka key has no effect, if it is safe to ignore. */
     static Optional<String> harmless(String name) {
         Matcher ofListener = OF_LISTENER.matcher(name);
         if (ofListener.matches()) {
@@ -96,7 +96,7 @@ final class ForeignKeys {
                         : Optional.empty());
     }
 
-    /** Which protection a key asks for that cannot be given. */
+    /** Returns the reason why a security key is unsupported, if it is one. */
     static Optional<String> protection(String name) {
         return why(PROTECTION, name);
     }

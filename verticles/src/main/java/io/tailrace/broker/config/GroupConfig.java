@@ -12,14 +12,14 @@ import java.util.Optional;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Consumer groups and their committed offsets.
+ * The settings for groups and their committed offsets.
  *
- * @param rules of groups of both protocols, and of their offsets
- * @param consumer of the protocol of KIP-848 alone
- * @param streams of Kafka Streams
- * @param share of share groups
- * @param disconnectGraceMs how long a dynamic member may be gone after its connection closed; 0 leaves it its session timeout
- * @param offsetsTopic what {@code __consumer_offsets} is meant to be; its partitions are fixed when it is created
+ * @param rules the rules for classic groups and for offsets
+ * @param consumer the rules for the consumer protocol (KIP-848)
+ * @param streams the rules for streams groups
+ * @param share the settings for share groups
+ * @param disconnectGraceMs how long a dynamic member stays after its connection closed; 0 for its whole session timeout
+ * @param offsetsTopic the settings of {@code __consumer_offsets}; its partition count is fixed at creation
  */
 public record GroupConfig(
         GroupRules rules,
@@ -105,7 +105,7 @@ public record GroupConfig(
             OFFSETS_CHECK,
             OFFSET_METADATA);
 
-    /** As everywhere on this node if the operator has set that; Kafka has no key for this topic alone. */
+    /** Uses the broker's {@code min.insync.replicas} if it is set, because Kafka has no separate key for this topic. */
     private static int minInSync(Settings settings, TopicConfig topics) {
         return Optional.ofNullable(topics.defaults().get(MIN_IN_SYNC_REPLICAS_CONFIG))
                 .map(Integer::parseInt)

@@ -14,24 +14,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Variables by which images of Kafka are configured: {@code KAFKA_LOG_DIRS} sets {@code log.dirs}. A double underscore stands for one, a triple one for
- * a hyphen. {@code CLUSTER_ID} sets {@code cluster.id}.
+ * Translates the environment variables of Kafka's images: {@code KAFKA_LOG_DIRS} sets {@code log.dirs}. A double
+ * underscore becomes an underscore, and a triple one a hyphen. {@code CLUSTER_ID} sets {@code cluster.id}.
  */
 final class KafkaVariables {
 
     private static final String PREFIX = "KAFKA_";
 
-    /** Before the name in images of Bitnami. */
+    /** The additional prefix of Bitnami's images. */
     private static final String CFG = "CFG_";
 
-    /** They speak to scripts and to the JVM. */
+    /** Variables for scripts and the JVM, which are not broker settings. */
     private static final Pattern NOT_KEYS =
             Pattern.compile("KAFKA_((.*_)?OPTS|HOME|VERSION|JMX_.*|.*LOG4J_.*|ENABLE_KRAFT)");
 
-    /** The id of a new cluster, in images of Apache and Confluent, and of Bitnami. */
+    /** The variables for a new cluster's id: that of Apache's and Confluent's images, and that of Bitnami's. */
     private static final Set<String> CLUSTER_IDS = Set.of("CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID");
 
-    /** Names of files in {@link #SECRETS}: a store, or what has its password. */
+    /** Keys whose value names a file in {@link #SECRETS}: a store, or a file with its password. */
     private static final Pattern SECRET_FILE =
             Pattern.compile("(ssl\\.(?:key|keystore|truststore)\\.)(filename|credentials)");
 
@@ -43,19 +43,20 @@ final class KafkaVariables {
 
     private KafkaVariables() {}
 
-    /** Whether Kubernetes set the variable, rather than the operator. */
+    /** Returns true if Kubernetes set the variable, rather than the operator. */
     static boolean isOfAService(String variable, String value) {
         return OF_A_SERVICE.matcher(variable).matches() || variable.endsWith("_PORT") && value.contains("://");
     }
 
     /**
-     * The keys that are set, each by the name that it has today.
+     * Returns the settings under their current key names.
      *
-     * @throws ConfigException if a file with a password cannot be read
+     * @throws ConfigException if a password file is unreadable
      */
     static Map<String, String> keys(Map<String, String> variables) {
         Map<String, String> keys = new TreeMap<>();
-        // In order, so that ssl.keystore.location and ssl.keystore.password go before the names of files.
+        // Sorted, so that ssl.keystore.location and ssl.keystore.password override the filename and credentials
+        // variables.
         new TreeMap<>(variables).forEach((variable, value) -> {
             if (CLUSTER_IDS.contains(variable)) {
                 keys.put(MetadataConfig.CLUSTER_ID.name(), value);
@@ -87,10 +88,10 @@ final class KafkaVariables {
     }
 
     /**
-     * What to listen on where only {@code KAFKA_ADVERTISED_LISTENERS} is set: the same ports, on every interface.
+     * Derives {@code listeners} if only {@code KAFKA_ADVERTISED_LISTENERS} is set: the same ports, on every interface.
      *
-     * @param bound what the node would listen on otherwise
-     * @return empty if that serves all that is advertised
+     * @param bound the current value of {@code listeners}
+     * @return empty if {@code bound} already covers all advertised listeners
      */
     static Optional<String> listeners(String advertised, String bound) {
         Set<String> served =
@@ -101,7 +102,7 @@ final class KafkaVariables {
         return served.containsAll(needed) ? Optional.empty() : Optional.of(String.join(",", needed));
     }
 
-    /** What is advertised by default, as far as there is such a listener. */
+    /** Returns the advertised addresses whose listener exists in {@code bound}. */
     static String advertised(String advertised, String bound) {
         Set<String> names = Key.split(bound).stream().map(KafkaVariables::name).collect(Collectors.toSet());
         return Key.split(advertised).stream()

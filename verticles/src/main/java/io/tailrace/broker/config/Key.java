@@ -9,14 +9,14 @@ import java.util.function.Function;
 import org.apache.kafka.common.config.ConfigDef.Type;
 
 /**
- * One thing that can be set.
+ * The definition of a configuration key.
  *
- * @param name as written in the file; Kafka's name where Kafka has one
- * @param type Kafka's name for the type, for clients that ask (DescribeConfigs)
- * @param fallback the default as text; empty where the default is "not set"
- * @param allowed what a value may be, in words, with its unit
- * @param doc what it does, one or two sentences
- * @param parse text to value; throws {@link IllegalArgumentException} on what is not allowed
+ * @param name the key's name, which is Kafka's if Kafka has one
+ * @param type the type that DescribeConfigs reports
+ * @param fallback the default as text; empty if there is none
+ * @param allowed a description of the valid values, with their unit
+ * @param doc the documentation, in one or two sentences
+ * @param parse converts text to a value; throws {@link IllegalArgumentException} if it is invalid
  */
 public record Key<T>(String name, Type type, String fallback, String allowed, String doc, Function<String, T> parse) {
 
@@ -55,13 +55,13 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         });
     }
 
-    /** A text that need not be there; empty means absent. */
+    /** Returns a key for an optional string. An empty value means absent. */
     static Key<Optional<String>> optional(String name, String allowed, String doc) {
         return new Key<>(
                 name, Type.STRING, "", allowed, doc, text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
     }
 
-    /** The same where the text goes into files and names. */
+    /** Returns a key for an optional string that must match a pattern, because it is used in files and names. */
     static Key<Optional<String>> matching(String name, String pattern, String allowed, String doc) {
         Key<Optional<String>> text = optional(name, allowed, doc);
         return new Key<>(name, text.type(), text.fallback(), allowed, doc, value -> {
@@ -70,7 +70,7 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         });
     }
 
-    /** An optional secret, which is never shown to clients. */
+    /** Returns a key for an optional secret, which is never shown to clients. */
     static Key<Optional<String>> password(String name, String doc) {
         return password(name, "any text", doc);
     }
@@ -80,17 +80,17 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         return new Key<>(name, Type.PASSWORD, text.fallback(), text.allowed(), doc, text.parse());
     }
 
-    /** The same under another name. */
+    /** Returns a copy of this key with another name. */
     Key<T> named(String other) {
         return new Key<>(other, type, fallback, allowed, doc, parse);
     }
 
-    /** A list of texts, separated by commas. */
+    /** Returns a key for a comma-separated list. */
     static Key<List<String>> list(String name, String fallback, String allowed, String doc) {
         return new Key<>(name, Type.LIST, fallback, allowed, doc, Key::split);
     }
 
-    /** One word out of a few, in any case. */
+    /** Returns a key for one of the given words, ignoring case. */
     static Key<String> choice(String name, String fallback, List<String> words, String doc) {
         return new Key<>(name, Type.STRING, fallback, "one of " + String.join(", ", words), doc, text -> {
             String value = text.toLowerCase(Locale.ROOT);
@@ -99,7 +99,7 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         });
     }
 
-    /** The environment variable that sets this key: {@code log.dirs} is set by {@code TAILRACE_LOG_DIRS}. */
+    /** Returns the environment variable that sets this key: {@code log.dirs} is set by {@code TAILRACE_LOG_DIRS}. */
     public String variable() {
         return variable(name);
     }
@@ -108,7 +108,7 @@ public record Key<T>(String name, Type type, String fallback, String allowed, St
         return "TAILRACE_" + name.replaceAll("[^A-Za-z0-9]", "_").toUpperCase(Locale.ROOT);
     }
 
-    /** The key that a variable would set if there were one of that name; for messages. */
+    /** Returns the key name that corresponds to an unknown variable, for error messages. */
     static String nameLike(String variable) {
         return variable.substring("TAILRACE_".length()).toLowerCase(Locale.ROOT).replace('_', '.');
     }

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
 
-/** Every key that does something here, in the order of the documentation. */
+/** All supported keys, in the order of the documentation. */
 public final class KnownKeys {
 
     /** Keys that belong together, under a heading. */
@@ -37,7 +37,7 @@ public final class KnownKeys {
             new Section("HTTP", HttpConfig.KEYS),
             new Section("Schema registry", RegistryConfig.KEYS));
 
-    /** Names of Kafka's past, and the names they are read as. */
+    /** Maps Kafka's older key names to the current ones. */
     static final Map<String, String> ALIASES = Map.of("broker.id", "node.id", "log.dir", "log.dirs");
 
     private static final Map<String, Key<?>> BY_NAME = SECTIONS.stream()
@@ -60,15 +60,15 @@ public final class KnownKeys {
         return BY_NAME.keySet();
     }
 
-    /** Key by environment variable, the old names among them. */
+    /** Returns the key names by environment variable, including the aliases. */
     static Map<String, String> variables() {
         return java.util.stream.Stream.concat(BY_NAME.keySet().stream(), ALIASES.keySet().stream())
                 .collect(Collectors.toMap(Key::variable, name -> name));
     }
 
-    /** The same keys as Kafka's own kind of table, for what describes and alters broker configs. */
+    /** Returns the keys as a {@link ConfigDef}, for the APIs that describe and alter broker configs. */
     public static ConfigDef definition() {
-        // With Kafka's checks: these are the keys that may change at run time.
+        // Topic defaults can change at run time, so they keep Kafka's validators.
         ConfigDef definition = BrokerKeys.defineTopicDefaults(new ConfigDef());
         for (Key<?> key : BY_NAME.values()) {
             if (definition.names().contains(key.name())) {

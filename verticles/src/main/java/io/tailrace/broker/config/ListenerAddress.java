@@ -7,7 +7,7 @@ import java.util.Map;
 /**
  * One address of a listener, as {@code NAME://host:port}.
  *
- * @param name of the listener, upper case; the same in {@code listeners} and {@code advertised.listeners}
+ * @param name the listener's name in upper case; the same in {@code listeners} and {@code advertised.listeners}
  * @param securityProtocol PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
  * @param host the host to bind or to advertise; empty binds every interface
  * @param port 0 to let the system choose one
@@ -15,10 +15,10 @@ import java.util.Map;
 public record ListenerAddress(String name, String securityProtocol, String host, int port) {
 
     /**
-     * Reads one {@code NAME://host:port}; the host may be empty or an IPv6 address in brackets.
+     * Parses one {@code NAME://host:port}; the host may be empty or an IPv6 address in brackets.
      *
      * @param protocols security protocol by listener name
-     * @throws IllegalArgumentException naming what is wrong
+     * @throws IllegalArgumentException if the text is invalid
      */
     static ListenerAddress parse(String text, Map<String, String> protocols) {
         int scheme = text.indexOf("://");
@@ -56,17 +56,17 @@ public record ListenerAddress(String name, String securityProtocol, String host,
         return securityProtocol.startsWith("SASL");
     }
 
-    /** Whether only this machine can reach it; decided by the text alone, no name is looked up. */
+    /** Returns true for a loopback host. It checks only the text, without a DNS lookup. */
     public boolean loopback() {
         return host.equalsIgnoreCase("localhost") || host.startsWith("127.") || host.equals("::1");
     }
 
-    /** Whether it binds every interface, and so names no address that a client could dial. */
+    /** Returns true if the listener binds every interface, so that clients cannot connect to its host. */
     public boolean wildcard() {
         return wildcard(host);
     }
 
-    /** Whether a host stands for every interface. */
+    /** Returns true if the host means every interface. */
     public static boolean wildcard(String host) {
         return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
     }

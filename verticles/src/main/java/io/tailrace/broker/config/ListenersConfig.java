@@ -10,10 +10,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Where clients reach this node.
+ * The listeners for clients.
  *
- * @param bound what to listen on, at least one, names and ports distinct
- * @param advertised the addresses for clients; a listener without an entry advertises to each client the address that it dialled
+ * @param bound the addresses to bind; at least one, with distinct names and ports
+ * @param advertised the addresses for clients. A listener without an entry advertises the address that each client
+ *     connected to
  */
 public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress> advertised) {
 
@@ -60,10 +61,10 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
             }
             if (!names.add(address.name())) {
                 settings.problem(
-                        "listeners: the name " + address.name() + " stands twice; each listener needs its own");
+                        "listeners: the name " + address.name() + " appears twice; each listener needs its own");
             }
             if (address.port() != 0 && !ports.add(address.port())) {
-                settings.problem("listeners: port " + address.port() + " stands twice; each listener needs its own");
+                settings.problem("listeners: port " + address.port() + " appears twice; each listener needs its own");
             }
         }
         for (ListenerAddress address : advertised) {
@@ -85,7 +86,10 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
                         .toList());
     }
 
-    /** A listener for controllers must not let clients in without the protection that all others have. */
+    /**
+     * Returns the controller listeners that must stay closed, because no client listener has their security protocol.
+     * They could bypass the clients' protection.
+     */
     private static Set<ListenerAddress> closed(Settings settings, List<ListenerAddress> bound) {
         Set<String> controllers = settings.get(OF_CONTROLLERS).stream()
                 .map(name -> name.toUpperCase(Locale.ROOT))
@@ -100,13 +104,16 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
                 .collect(Collectors.toSet());
     }
 
-    /** A port that the system chooses is unknown when the node registers, so other nodes could not advertise it. */
+    /**
+     * Rejects port 0 in a cluster. An ephemeral port is unknown when the node registers, so other nodes could not
+     * advertise it.
+     */
     void refuseUnknownPorts(Settings settings) {
         for (ListenerAddress address : bound) {
             if (address.port() == 0
                     && advertised.stream().noneMatch(it -> it.name().equals(address.name()))) {
-                settings.problem("listeners: " + address + " has any port; in a cluster it needs one, or an entry in"
-                        + " advertised.listeners");
+                settings.problem("listeners: " + address
+                        + " has port 0; in a cluster it needs a fixed port, or an entry in" + " advertised.listeners");
             }
         }
     }
@@ -122,7 +129,7 @@ public record ListenersConfig(List<ListenerAddress> bound, List<ListenerAddress>
             }
         }
         if (settings.explicit(PROTOCOLS).isEmpty()) {
-            // As in Kafka, whose files name a protocol for them only where they name all.
+            // As in Kafka, controller listeners default to PLAINTEXT unless the map is set.
             settings.get(OF_CONTROLLERS)
                     .forEach(name -> protocols.putIfAbsent(name.toUpperCase(Locale.ROOT), "PLAINTEXT"));
         }

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The metadata log.
+ * The settings of the metadata log.
  *
- * @param dir where it lies; the first data directory unless set
- * @param snapshotBytes a snapshot is taken after so many bytes of records
- * @param snapshotIntervalMs a snapshot is taken after so long if there are any records to put in it; 0 for never
- * @param clusterId of a cluster that this node begins; empty for a random one
+ * @param dir its directory; by default the first data directory
+ * @param snapshotBytes the bytes of records between two snapshots
+ * @param snapshotIntervalMs the maximum time between snapshots if there are new records; 0 for no limit
+ * @param clusterId the id for a cluster that this node forms; empty for a random one
  */
 public record MetadataConfig(Path dir, long snapshotBytes, long snapshotIntervalMs, Optional<String> clusterId) {
 

@@ -9,15 +9,15 @@ import java.util.Map;
 import org.apache.kafka.common.config.ConfigDef.Type;
 
 /**
- * Limits of the Kafka listener.
+ * The limits of the Kafka listeners.
  *
- * @param requestMaxBytes largest request frame taken; a larger one closes the connection
- * @param queuedMaxBytes bytes of requests held at once over all connections; above it, no socket is read
- * @param connectionMaxRequests requests of one connection in work at once; above it, that socket is not read
- * @param maxConnectionsPerIpOverrides by address, for those that have a number of their own
- * @param drainMs how long a listener that closes still answers
- * @param sendBufferBytes of the socket; -1 leaves it to the system
- * @param receiveBufferBytes of the socket; -1 leaves it to the system
+ * @param requestMaxBytes the maximum size of a request; a larger one closes the connection
+ * @param queuedMaxBytes the maximum bytes of requests in flight on all connections; above it, no socket is read
+ * @param connectionMaxRequests the maximum requests in flight per connection; above it, that socket is not read
+ * @param maxConnectionsPerIpOverrides the connection limits of individual addresses
+ * @param drainMs how long a closing listener still answers requests
+ * @param sendBufferBytes the socket's send buffer, or -1 for the system's default
+ * @param receiveBufferBytes the socket's receive buffer, or -1 for the system's default
  */
 public record NetworkConfig(
         int requestMaxBytes,
@@ -115,7 +115,7 @@ public record NetworkConfig(
             SEND_BUFFER,
             RECEIVE_BUFFER);
 
-    /** Whether a key limits the connections of one listener. */
+    /** Returns true if the key is the connection rate limit of one listener. */
     static boolean isOfListener(String name) {
         return name.startsWith("listener.name.") && name.endsWith("." + CREATION_RATE.name());
     }

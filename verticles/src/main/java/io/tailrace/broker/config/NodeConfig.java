@@ -8,7 +8,7 @@ import java.util.Optional;
  * The identity of this node.
  *
  * @param id node id, unique in the cluster
- * @param rack where the node stands, for rack-aware placement and fetching from the closest replica
+ * @param rack the node's rack, for rack-aware placement and fetching from the closest replica
  * @param stores whether this node keeps partitions
  * @param shards how many threads own partitions; at least 1
  */
@@ -48,7 +48,9 @@ public record NodeConfig(int id, Optional<String> rack, boolean stores, int shar
         return !settings.get(STORAGE).equals(NO_STORAGE);
     }
 
-    /** A request for many partitions wakes each shard, and event loops need cores too. */
+    /**
+     * Returns one shard per two cores. A request for many partitions wakes every shard, and event loops need cores too.
+     */
     private static int usualShards() {
         return (Runtime.getRuntime().availableProcessors() + 1) / 2;
     }

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The company's own log-in service, for browsers (OpenID Connect).
+ * The OpenID Connect provider for browser logins.
  *
- * @param tokens the requirements on its tokens; the service publishes the location of its keys
- * @param clientId what this cluster is called there
- * @param clientSecret empty if the service needs none of a client that uses PKCE
- * @param scope what to ask for, with spaces between the words
- * @param callback where browsers come back to; empty for the address by which they came
+ * @param tokens the requirements on its tokens; the location of its keys is discovered later
+ * @param clientId this cluster's client id at the provider
+ * @param clientSecret empty for a public client, which uses only PKCE
+ * @param scope the scopes to request, separated by spaces
+ * @param callback the redirect URL; empty to derive it from the browser's request
  */
 public record OpenIdConfig(
         TokenIssuer tokens, String clientId, Optional<String> clientSecret, String scope, Optional<URI> callback) {
@@ -67,7 +67,7 @@ public record OpenIdConfig(
         return address;
     }
 
-    /** Without the secret. */
+    /** Omits the secret. */
     @Override
     public String toString() {
         return "OpenIdConfig[" + tokens.name() + ", " + clientId + "]";

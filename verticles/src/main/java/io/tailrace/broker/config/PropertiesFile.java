@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
 
-/** Reads a file of keys and values as {@link Properties} does, and says which line it is that cannot be read as it was meant. */
+/** Reads a file as {@link Properties} does, but reports lines with a wrong encoding or an unescaped backslash. */
 final class PropertiesFile {
 
     private static final Pattern MALFORMED_ESCAPE = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\u(?![0-9a-fA-F]{4})");
@@ -64,14 +64,13 @@ final class PropertiesFile {
             }
             if (MALFORMED_ESCAPE.matcher(line).find()
                     || WINDOWS_PATH.matcher(line).find()) {
-                throw refused(
-                        place + "has a backslash that stands alone. Write \\\\ for one, or / in the name of a folder");
+                throw refused(place + "has an unescaped backslash. Write \\\\ for one, or / in the name of a folder");
             }
             continues = endsInBackslash(line);
         }
     }
 
-    /** Of two backslashes the second is a character, of three the last one joins the next line to this one. */
+    /** Returns true if the line continues on the next one, which an odd number of trailing backslashes means. */
     private static boolean endsInBackslash(String line) {
         int end = line.length();
         while (end > 0 && line.charAt(end - 1) == '\\') {

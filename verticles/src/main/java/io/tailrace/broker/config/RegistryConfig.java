@@ -6,9 +6,9 @@ import io.tailrace.schemas.registry.RegistryRecord;
 import java.util.List;
 
 /**
- * The schema registry.
+ * The schema registry's settings.
  *
- * @param port of its own, beside the node's HTTP port; 0 for none
+ * @param port an additional port beside the node's HTTP port, or 0 for none
  */
 public record RegistryConfig(boolean isEnabled, int port) {
 
@@ -38,7 +38,7 @@ public record RegistryConfig(boolean isEnabled, int port) {
         return new RegistryConfig(settings.get(ENABLE), settings.get(ENABLE) ? settings.get(PORT) : 0);
     }
 
-    /** The topic {@code _schemas}, unless the registry is disabled. */
+    /** Returns the topic {@code _schemas}, unless the registry is disabled. */
     public List<InternalTopic> topics() {
         int minInSync = InternalTopic.usualMinInSync(REPLICAS);
         return isEnabled

@@ -4,7 +4,7 @@ package io.tailrace.broker.config;
 import io.tailrace.broker.log.ScrubRules;
 import java.util.List;
 
-/** Whether and how what lies on the disks is looked at for rot. */
+/** The settings of the background scan for corrupt segments. */
 public record ScrubConfig(boolean isEnabled, ScrubRules rules) {
 
     static final Key<Boolean> ENABLE = Key.flag(

@@ -24,11 +24,11 @@ import org.apache.kafka.common.utils.internals.SecurityUtils;
 /**
  * The settings for authentication and authorization.
  *
- * @param tls by listener, of those that encrypt
- * @param sasl by listener, of those that ask for a password
- * @param acls empty if all users may do everything
- * @param delegation empty if there are to be no delegation tokens
- * @param audits whether refusals and changes are written to a topic
+ * @param tls the settings of each TLS listener, by name
+ * @param sasl the settings of each SASL listener, by name
+ * @param acls empty if ACLs are disabled
+ * @param delegation empty if delegation tokens are disabled
+ * @param audits whether denials and changes are written to the audit topic
  */
 public record SecurityConfig(
         Map<String, TlsConfig> tls,
@@ -38,12 +38,12 @@ public record SecurityConfig(
         boolean audits) {
 
     /**
-     * How a listener asks for a password, or a token.
+     * The SASL settings of a listener.
      *
-     * @param users passwords for PLAIN, by name, beside the users that the cluster knows
+     * @param users the passwords of PLAIN users, in addition to the cluster's SCRAM users
      * @param issuer the issuer of accepted tokens, if any
      * @param kerberos the service's identity, if the listener accepts Kerberos tickets
-     * @param longestLoginMs after which a client has to log in again; 0 for never
+     * @param longestLoginMs the time after which a client must re-authenticate; 0 for never
      */
     public record Sasl(
             List<String> mechanisms,
@@ -52,7 +52,7 @@ public record SecurityConfig(
             Optional<KerberosConfig> kerberos,
             long longestLoginMs) {
 
-        /** Without the passwords. */
+        /** Omits the passwords. */
         @Override
         public String toString() {
             return "Sasl[" + mechanisms + ", " + users.keySet() + "]";
@@ -65,7 +65,7 @@ public record SecurityConfig(
     /** The maximum lifetime of delegation tokens, their expiry without renewal, and the secret for their passwords. */
     public record Delegation(String secret, long lifetimeMs, long expiryMs) {
 
-        /** Without the secret. */
+        /** Omits the secret. */
         @Override
         public String toString() {
             return "Delegation[" + lifetimeMs + ", " + expiryMs + "]";
@@ -127,7 +127,7 @@ public record SecurityConfig(
             "milliseconds",
             "Time after which a delegation token expires unless it is renewed.");
 
-    /** PLAIN's users on this node; only for a listener and mechanism. */
+    /** The JAAS entry, which is valid only with a listener and mechanism prefix. */
     private static final Key<Optional<String>> JAAS = Key.password(SaslConfigs.SASL_JAAS_CONFIG, "");
 
     static final List<Key<?>> KEYS = Stream.concat(
@@ -151,7 +151,7 @@ public record SecurityConfig(
             Pattern.compile("(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\\.sasl\\.jaas\\.config"
                     + "|oauthbearer\\.sasl\\.server\\.callback\\.handler\\.class");
 
-    /** Whether a key sets something for one listener: {@code listener.name.NAME.} and a key of this area. */
+    /** Returns true for a security key with the prefix {@code listener.name.NAME.}. */
     static boolean isOfListener(String name) {
         var matcher = OF_LISTENER.matcher(name);
         return matcher.matches()
@@ -205,8 +205,8 @@ public record SecurityConfig(
     }
 
     /**
-     * Kafka's way to write them: {@code user_alice="secret"} in the options of PlainLoginModule, in a key or in the file that the JVM's property
-     * {@code java.security.auth.login.config} names.
+     * Returns the PLAIN users. As in Kafka, they are options of PlainLoginModule, such as {@code user_alice="secret"},
+     * in a key or in the file of {@code java.security.auth.login.config}.
      */
     private static Map<String, String> users(Settings settings, ListenerAddress listener) {
         Map<String, String> users = new HashMap<>();
@@ -219,8 +219,8 @@ public record SecurityConfig(
     }
 
     /**
-     * The options of a mechanism's login module, in {@code MECHANISM.sasl.jaas.config}. Reports a problem and returns none if
-     * that is unreadable.
+     * Returns the options of a mechanism's login module, in {@code MECHANISM.sasl.jaas.config}. Reports a problem and
+     * returns none if that is unreadable.
      */
     static Map<String, String> loginOptions(Settings settings, ListenerAddress listener, String mechanism) {
         Map<String, String> options = new HashMap<>();
@@ -254,7 +254,7 @@ public record SecurityConfig(
         authorizer
                 .filter(name -> !AUTHORIZERS.contains(name))
                 .ifPresent(name -> settings.problem(AUTHORIZER.name() + " = " + name + ": must be "
-                        + AUTHORIZER.allowed() + ", or nothing; classes of others cannot be loaded"));
+                        + AUTHORIZER.allowed() + ", or nothing; custom classes cannot be loaded"));
         Set<KafkaPrincipal> superUsers = new HashSet<>();
         settings.get(SUPER_USERS).stream()
                 .flatMap(users -> Arrays.stream(users.split(";")))

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Reads keys from the layers and collects what is wrong with them, so that the operator sees all of it at once.
+ * Reads keys from the layers and collects the problems, so that the operator sees all of them at once.
  *
  * <p>A bad value is replaced by the default while loading goes on; {@link ConfigLoader} throws at the end.
  */
@@ -17,7 +17,7 @@ final class Settings {
     /** Where one value came from. */
     record Origin(String value, String source) {}
 
-    /** The layers under their names; empty where no layer above the defaults sets the key. */
+    /** Looks up a key in the layers. The result is empty if the key has only its default. */
     @FunctionalInterface
     interface Layers {
         Optional<Origin> find(String name);
@@ -35,17 +35,17 @@ final class Settings {
         return explicit(key).orElseGet(() -> key.parse().apply(key.fallback()));
     }
 
-    /** What is set for one listener, else for all. */
+    /** Returns the listener's own value, or else the general one. */
     <T> T get(ListenerAddress listener, Key<T> key) {
         return own(listener.name(), key).orElseGet(() -> get(key));
     }
 
-    /** What is set for one listener alone. */
+    /** Returns the value of the key with the listener's prefix, if it is set. */
     <T> Optional<T> own(String listener, Key<T> key) {
         return explicit(key.named("listener.name." + listener.toLowerCase(Locale.ROOT) + "." + key.name()));
     }
 
-    /** The value if some layer sets it. */
+    /** Returns the value if a layer sets it. An invalid value is recorded as a problem. */
     <T> Optional<T> explicit(Key<T> key) {
         Optional<Origin> origin = layers.find(key.name());
         if (origin.isEmpty()) {

@@ -10,11 +10,11 @@ import org.apache.kafka.common.config.ConfigDef.Type;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Share groups (KIP-932).
+ * The settings for share groups (KIP-932).
  *
- * @param maxSessions members that may read from this node at the same time
- * @param createsDeadLetterTopics whether a missing topic for dead letters is created
- * @param stateTopic what {@code __share_group_state} is meant to be; its partitions are fixed when it is created
+ * @param maxSessions the maximum number of share sessions on this node
+ * @param createsDeadLetterTopics whether a missing dead letter topic is created
+ * @param stateTopic the settings of {@code __share_group_state}; its partition count is fixed at creation
  */
 public record ShareConfig(
         ShareRules rules, int maxSessions, boolean createsDeadLetterTopics, InternalTopic stateTopic) {

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Where the data lies and how it is looked after.
+ * The data directories and their maintenance.
  *
- * @param dirs data directories, at least one, distinct
- * @param minFreeBytes below so much free space in a directory, producers to it are refused
+ * @param dirs the data directories; at least one, all distinct
+ * @param minFreeBytes the free space below which a directory rejects producers
  */
 public record StorageConfig(
         List<Path> dirs, long minFreeBytes, long retentionCheckMs, CleanerConfig cleaner, ScrubConfig scrub) {
@@ -56,8 +56,8 @@ public record StorageConfig(
     }
 
     /**
-     * A configured directory is relative to the working directory. The default lies beside the program, wherever that is started
-     * from.
+     * Returns the installation directory, which contains the default data directory. Configured directories are
+     * relative to the working directory instead.
      */
     private static Path home() {
         return Path.of(System.getProperty("tailrace.home", ""));

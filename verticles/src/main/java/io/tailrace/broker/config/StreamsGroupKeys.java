@@ -7,7 +7,7 @@ import io.tailrace.cluster.group.streams.StreamsRules;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Groups of Kafka Streams (KIP-1071): the keys, and what they come to. */
+/** The keys for streams groups (KIP-1071), and their values. */
 final class StreamsGroupKeys {
 
     private static final BoundedKey SESSION =

@@ -13,10 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The text of a small file, however an editor saved it: {@link Utf8Input}.
+ * The text of a small file, decoded with {@link Utf8Input}.
  *
- * @param text without a byte-order mark
- * @param certain false if the bytes are neither UTF-8 nor UTF-16: then each byte is one character (Latin-1), which is right for ASCII alone
+ * @param text the text without a byte-order mark
+ * @param certain false if the bytes are neither UTF-8 nor UTF-16. They are then read as Latin-1, which is reliable only
+ *     for ASCII
  */
 record TextFile(String text, boolean certain) {
 

@@ -21,13 +21,13 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one listener encrypts. Files are read when the configuration is.
+ * The TLS settings of one listener. Its files are read when the configuration is loaded.
  *
- * @param trusted the trusted certificates; absent for the JVM's defaults
+ * @param trusted the trusted certificates; empty for the JVM's defaults
  * @param clientAuth none, requested or required
- * @param cipherSuites empty for what the JVM offers
- * @param names what the holder of a certificate is called
- * @param files where keys and certificates were read
+ * @param cipherSuites empty for the JVM's defaults
+ * @param names maps client certificates to principals
+ * @param files the key store and trust store files
  */
 public record TlsConfig(
         KeyManagerFactory keys,
@@ -96,16 +96,16 @@ public record TlsConfig(
             SUITES,
             NAMES);
 
-    /** What the listener's stores are, in Kafka's words. */
+    /** The keys that define the key store and the trust store. */
     private static final List<Key<?>> STORE_KEYS = KEYS.subList(0, 10);
 
     private static final String PEM = "PEM";
     private static final String PEM_BEGINS = "-----BEGIN";
 
-    /** Some programs write a few lines about the certificate before it. */
+    /** How far to search for the PEM header. Some programs write a description before it. */
     private static final int PEM_PREFACE_BYTES = 4096;
 
-    /** Whether there is a key for this listener alone. */
+    /** Returns true if the listener has its own private key. */
     static boolean hasOwnKey(Settings settings, String listener) {
         return Stream.of(KEYSTORE, KEY_PEM)
                 .anyMatch(key -> settings.own(listener, key).flatMap(it -> it).isPresent());
@@ -142,7 +142,10 @@ public record TlsConfig(
         return "listener.name." + listener.name().toLowerCase(Locale.ROOT) + "." + key.name();
     }
 
-    /** The stores that are set for one listener alone. Reports a problem and returns none if they are unusable. */
+    /**
+     * Returns the stores that are set with this listener's prefix. Reports a problem and returns none if they are
+     * unusable.
+     */
     static TlsStores ownStores(Settings settings, String listener) {
         try {
             return TlsStores.of(storeSettings(key -> settings.own(listener, key).orElse(null)));
@@ -152,7 +155,7 @@ public record TlsConfig(
         }
     }
 
-    /** The files of those. */
+    /** Returns the files of {@link #ownStores}. */
     static List<Path> ownFiles(Settings settings, String listener) {
         return Stream.of(KEYSTORE, TRUSTSTORE)
                 .flatMap(key -> settings.own(listener, key).flatMap(file -> file).stream())
@@ -174,7 +177,9 @@ public record TlsConfig(
         return set;
     }
 
-    /** The JVM distinguishes JKS and PKCS12 by itself. */
+    /**
+     * Sets the store type to PEM if the file is PEM and the type is the default. The JVM detects JKS and PKCS12 itself.
+     */
     private static void nameType(Map<String, String> set, Key<?> location, Key<String> type) {
         String file = set.get(location.name());
         if (file != null

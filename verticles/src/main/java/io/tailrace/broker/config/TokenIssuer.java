@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The issuer of the tokens that a listener accepts for a login (OAUTHBEARER).
+ * The issuer of the tokens that a listener accepts (OAUTHBEARER).
  *
- * @param keys where its public keys are
- * @param name what it calls itself in a token
- * @param audience the accepted audiences of a token; one of them is enough
- * @param nameClaim which part of a token names the user
- * @param groupsClaim which part names the user's groups
- * @param skewSeconds how much its clock may differ from this node's
- * @param refreshMs how often its keys are fetched again
- * @param tls {@code ssl.*} settings for requests to it, by Kafka's names; empty for the certificates that the JVM trusts
+ * @param keys the address of its public keys
+ * @param name the expected {@code iss} claim
+ * @param audience the accepted audiences; a token needs one of them
+ * @param nameClaim the claim with the user name
+ * @param groupsClaim the claim with the user's groups
+ * @param skewSeconds the allowed clock difference
+ * @param refreshMs how often the keys are refreshed
+ * @param tls Kafka's {@code ssl.*} settings for requests to the issuer; empty to use the JVM's trust store
  */
 public record TokenIssuer(
         URI keys,
@@ -66,7 +66,7 @@ public record TokenIssuer(
             "milliseconds",
             "How often the node fetches the issuer's keys. A token with an unknown key triggers a fetch at once.");
 
-    /** Kafka files name the class that checks tokens; there it is needed, here it is always the same. */
+    /** Kafka requires this key. Tailrace accepts only Kafka's standard handler, and always validates tokens itself. */
     private static final Key<Optional<String>> HANDLER =
             Key.optional("oauthbearer.sasl.server.callback.handler.class", "Kafka's own class", "");
 
@@ -80,7 +80,7 @@ public record TokenIssuer(
                 .flatMap(name -> name)
                 .filter(name -> !name.startsWith("org.apache.kafka.") || !name.endsWith("." + KAFKAS_HANDLER))
                 .ifPresent(name -> settings.problem("listener " + listener + ": " + HANDLER.name() + " = " + name
-                        + ": classes of others cannot be loaded; tokens are checked by the keys sasl.oauthbearer.*"));
+                        + ": custom classes cannot be loaded; tokens are checked by the keys sasl.oauthbearer.*"));
         Optional<URI> keys = settings.get(listener, KEYS_AT).flatMap(TokenIssuer::address);
         Optional<String> name = settings.get(listener, NAME);
         List<String> audience = settings.get(listener, AUDIENCE);
@@ -92,7 +92,7 @@ public record TokenIssuer(
         return Optional.of(of(settings, listener, keys.get(), name.get(), audience));
     }
 
-    /** What is read from its tokens, and how, is set for the listener. */
+    /** Creates an issuer with the listener's settings for claims, clock skew, refresh and TLS. */
     static TokenIssuer of(Settings settings, ListenerAddress listener, URI keys, String name, List<String> audience) {
         return new TokenIssuer(
                 keys,
@@ -105,7 +105,7 @@ public record TokenIssuer(
                 tls(settings, listener));
     }
 
-    /** Kafka reads them from the options of the log-in module. */
+    /** Returns the {@code ssl.*} options of the login module, where Kafka reads them too. */
     private static Map<String, String> tls(Settings settings, ListenerAddress listener) {
         Map<String, String> tls =
                 new HashMap<>(SecurityConfig.loginOptions(settings, listener, SecurityConfig.OAUTHBEARER));
@@ -119,12 +119,12 @@ public record TokenIssuer(
         return Map.copyOf(tls);
     }
 
-    /** The same issuer, now that it is known where its keys are. */
+    /** Returns a copy with the discovered address of the keys. */
     public TokenIssuer withKeys(URI at) {
         return new TokenIssuer(at, name, audience, nameClaim, groupsClaim, skewSeconds, refreshMs, tls);
     }
 
-    /** Without passwords. */
+    /** Omits the TLS settings, which may contain passwords. */
     @Override
     public String toString() {
         return "TokenIssuer[" + name + ", " + keys + "]";

@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a new topic gets that does not ask for anything else.
+ * The defaults for new topics.
  *
- * @param partitions of a topic created without a number
- * @param replicationFactor of a topic created without one
+ * @param partitions the default number of partitions
+ * @param replicationFactor the default replication factor
  * @param autoCreate whether a Metadata request may create a topic
- * @param defaults by topic config name (as {@code retention.ms}), only what the operator set; a topic's own config goes before it
+ * @param defaults the defaults that the operator set, by topic config name such as {@code retention.ms}; a topic's own
+ *     config overrides them
  */
 public record TopicConfig(
         int partitions, short replicationFactor, boolean autoCreate, boolean deletable, Map<String, String> defaults) {

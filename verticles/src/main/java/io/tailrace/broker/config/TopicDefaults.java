@@ -17,8 +17,8 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * The broker keys that are defaults of topic keys, such as {@code log.retention.hours} of {@code retention.ms}. They are not listed here but
- * derived from the topic keys, so that a new topic key brings its broker key along.
+ * The broker keys that are defaults of topic keys, such as {@code log.retention.hours} of {@code retention.ms}. They
+ * are not listed here but derived from the topic keys, so that a new topic key gets its broker key automatically.
  */
 final class TopicDefaults {
 
@@ -26,7 +26,10 @@ final class TopicDefaults {
 
     private TopicDefaults() {}
 
-    /** What the operator set, by the topic's name of it; of several keys for one thing the most decisive that is set. */
+    /**
+     * Returns the configured defaults by topic config name. Of several synonyms, the one with the highest precedence
+     * wins.
+     */
     static Map<String, String> from(Settings settings) {
         Map<String, String> defaults = new HashMap<>();
         for (ConfigKey topicKey : TopicConfigs.SCHEMA.publicKeys()) {
@@ -81,8 +84,7 @@ final class TopicDefaults {
             }
             return text;
         } catch (ConfigException notAllowed) {
-            throw new IllegalArgumentException(
-                    "", notAllowed); // the key says what is allowed; Kafka's sentence would say it twice
+            throw new IllegalArgumentException("", notAllowed); // the key already describes the valid values
         }
     }
 }

@@ -6,9 +6,9 @@ import java.util.List;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Transactions and the memory of idempotent producers.
+ * The settings for transactions and idempotent producers.
  *
- * @param stateTopic what {@code __transaction_state} is meant to be; its partitions are fixed when it is created
+ * @param stateTopic the settings of {@code __transaction_state}; its partition count is fixed at creation
  */
 public record TransactionConfig(
         int maxTimeoutMs, long transactionalIdExpirationMs, long producerIdExpirationMs, InternalTopic stateTopic) {

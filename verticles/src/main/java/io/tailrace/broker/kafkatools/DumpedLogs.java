@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Has {@code kafka-dump-log} stop behind the last batch. The file of a log that is written to ends with zeros, which the tool takes for a batch and
- * fails.
+ * Makes {@code kafka-dump-log} stop after the last batch. An active segment ends with preallocated zeros, on which the
+ * tool fails.
  */
 final class DumpedLogs {
 
@@ -22,11 +22,14 @@ final class DumpedLogs {
 
     private DumpedLogs() {}
 
-    /** The words of each run of the tool: one run as typed, or, if a file ends with zeros, a run for each file. */
+    /**
+     * Returns the arguments for each run of the tool: the original ones, or one run per file if any file ends with
+     * zeros.
+     */
     static List<List<String>> runs(List<String> words) {
         List<String> others = new ArrayList<>();
         List<String> files = new ArrayList<>();
-        int most = Integer.MAX_VALUE;
+        int maxBytes = Integer.MAX_VALUE;
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
             int equals = word.indexOf('=');
@@ -36,7 +39,7 @@ final class DumpedLogs {
                 continue;
             }
             if (equals < 0 && ++i == words.size()) {
-                return List.of(words); // the tool says that a value is missing
+                return List.of(words); // the tool reports the missing value
             }
             String value = equals < 0 ? words.get(i) : word.substring(equals + 1);
             if (option.equals(FILES)) {
@@ -44,24 +47,27 @@ final class DumpedLogs {
                 continue;
             }
             try {
-                most = Integer.parseInt(value);
+                maxBytes = Integer.parseInt(value);
             } catch (NumberFormatException refused) {
-                return List.of(words); // the tool says so
+                return List.of(words); // the tool reports the invalid number
             }
         }
         List<List<String>> runs = new ArrayList<>();
-        boolean anyHasRoom = false;
+        boolean anyIsPreallocated = false;
         for (String file : files) {
             OptionalInt end = endBeforeZeros(file);
-            anyHasRoom |= end.isPresent();
+            anyIsPreallocated |= end.isPresent();
             List<String> run = new ArrayList<>(others);
-            run.addAll(List.of(FILES, file, MAX_BYTES, String.valueOf(Math.min(most, end.orElse(most)))));
+            run.addAll(List.of(FILES, file, MAX_BYTES, String.valueOf(Math.min(maxBytes, end.orElse(maxBytes)))));
             runs.add(run);
         }
-        return anyHasRoom ? runs : List.of(words);
+        return anyIsPreallocated ? runs : List.of(words);
     }
 
-    /** Where the zeros behind the last batch begin; nothing if there are none, or it is no log. */
+    /**
+     * Returns the position of the zeros after the last batch. Returns empty if there are none, or the file is not a
+     * segment.
+     */
     private static OptionalInt endBeforeZeros(String file) {
         if (!file.endsWith(".log")) {
             return OptionalInt.empty();
@@ -79,7 +85,7 @@ final class DumpedLogs {
             }
             return OptionalInt.empty();
         } catch (IOException | InvalidPathException unreadable) {
-            return OptionalInt.empty(); // the tool says what is wrong with it
+            return OptionalInt.empty(); // the tool reports the error
         }
     }
 }

@@ -9,7 +9,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The files of Kafka's folder {@code config}, which tutorials name from where Kafka is unpacked: those in {@code conf} stand in for them. */
+/**
+ * Maps the files in Kafka's {@code config} directory, which tutorials refer to, to their equivalents in {@code conf}.
+ */
 public final class KafkaConfigFile {
 
     private static final Pattern NAMED =
@@ -19,7 +21,7 @@ public final class KafkaConfigFile {
 
     private KafkaConfigFile() {}
 
-    /** The installation's own file where there is none of the name that was typed, or nothing. */
+    /** Returns the installation's equivalent of a Kafka config file, if the named file does not exist. */
     public static Optional<Path> standIn(String typed, Path home) {
         Matcher named = NAMED.matcher(typed);
         if (!named.matches() || exists(typed)) {

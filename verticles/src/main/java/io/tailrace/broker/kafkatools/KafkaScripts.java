@@ -14,18 +14,18 @@ import java.util.OptionalInt;
 import org.apache.kafka.common.Uuid;
 
 /**
- * {@code kafka-topics.sh} and all the others. The scripts pass their name and their words on to this program, so that they do the same on every
- * system.
+ * Implements {@code kafka-topics.sh} and Kafka's other scripts. Each script passes its name and arguments to this
+ * class, so it behaves the same on every system.
  */
 public final class KafkaScripts {
 
-    /** For the tools alone: the broker has another way to log. */
+    /** The logging settings for the tools. The broker uses Logback instead. */
     private static final Map<String, String> LOGGING = Map.of(
             "log4j2.loggerContextFactory",
             "org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
             "org.slf4j.simpleLogger.showThreadName",
             "false",
-            // It prints why it failed, and logs the same with a stack trace.
+            // This tool prints its error, and would also log it with a stack trace.
             "org.slf4j.simpleLogger.log.org.apache.kafka.tools.TopicCommand",
             "off");
 
@@ -33,12 +33,15 @@ public final class KafkaScripts {
 
     private KafkaScripts() {}
 
-    /** {@code kafka-server-start server.properties …}, or {@code start server.properties …}, with the option for a file; anything else as it is. */
+    /**
+     * Rewrites {@code kafka-server-start FILE} and {@code start FILE} to {@code start --config FILE}. Other commands
+     * stay unchanged.
+     */
     public static String[] translate(String[] words) {
         if (words.length < 2 || words[1].startsWith("-")) {
             return words;
         }
-        // A setting without --override is no file.
+        // A key=value argument is not a file.
         if (!words[0].equals(KafkaTool.SERVER_START) && !(words[0].equals("start") && !words[1].contains("="))) {
             return words;
         }
@@ -47,7 +50,7 @@ public final class KafkaScripts {
         return start.toArray(String[]::new);
     }
 
-    /** Whether the first word names one of them. */
+    /** Returns true if the first word names one of Kafka's scripts. */
     public static boolean isScript(String[] words) {
         return words.length > 0 && KafkaTool.named(words[0]).isPresent();
     }
@@ -55,7 +58,7 @@ public final class KafkaScripts {
     /**
      * Runs the script that the first word names, if it names one.
      *
-     * @return the exit code; nothing if it is no script. A tool may go on in threads of its own after this returned 0.
+     * @return the exit code; empty if it names none. A tool's threads may keep running after this returned 0.
      */
     public static OptionalInt run(String[] words) {
         Optional<KafkaTool> tool = words.length == 0 ? Optional.empty() : KafkaTool.named(words[0]);
@@ -107,7 +110,7 @@ public final class KafkaScripts {
         }
         if (words.stream().anyMatch(word -> word.startsWith("--add-scram") || word.equals("-S"))) {
             throw new UsageException(
-                    "users are made when the broker runs: kafka-configs --bootstrap-server localhost:9092 --alter"
+                    "create users while the broker runs: kafka-configs --bootstrap-server localhost:9092 --alter"
                             + " --add-config 'SCRAM-SHA-256=[password=…]' --entity-type users --entity-name NAME");
         }
         return say("There is nothing to format: a broker prepares its directories when it starts.");
@@ -153,7 +156,7 @@ public final class KafkaScripts {
         return 0;
     }
 
-    /** How a command of this installation is typed. */
+    /** Returns the platform's relative path of a script. */
     static String script(String name) {
         if (IS_UNIX) {
             return "bin/" + name + (name.equals("tailrace") ? "" : ".sh");

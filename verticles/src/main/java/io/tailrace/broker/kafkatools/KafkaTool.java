@@ -6,18 +6,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One of Apache Kafka's own tools. Each has a file in {@code bin} and in {@code bin/windows}; all of these are alike, and name themselves.
+ * One of Apache Kafka's tools. Each has an identical script in {@code bin} and {@code bin/windows}, which passes on its
+ * own name.
  *
- * @param name of the script, without {@code .sh} or {@code .bat}
- * @param main class of it; empty where this program does what the script stands for
- * @param jars where it is
+ * @param name the script's name, without {@code .sh} or {@code .bat}
+ * @param main the main class; empty if Tailrace implements the script itself
+ * @param jars the directory with its jars
  */
 record KafkaTool(String name, String main, Jars jars) {
 
     /** Folders of jars beside {@code tailrace.jar}. */
     enum Jars {
         TOOLS("kafka-tools"),
-        /** Kafka Connect and Kafka Streams; they come with the tools before them on the class path. */
+        /** Kafka Connect and Kafka Streams. The jars of {@link #TOOLS} precede them on the class path. */
         ECOSYSTEM("ecosystem");
 
         final String folder;
@@ -93,7 +94,7 @@ record KafkaTool(String name, String main, Jars jars) {
         ALL.put(name, new KafkaTool(name, main, Jars.ECOSYSTEM));
     }
 
-    /** All, by name. */
+    /** Returns all tools by name. */
     static Map<String, KafkaTool> all() {
         return ALL;
     }
@@ -103,8 +104,8 @@ record KafkaTool(String name, String main, Jars jars) {
     }
 
     /**
-     * What {@code kafka-run-class} is asked for. Classes of the tools have moved to other packages since tutorials named them: there the simple name
-     * counts.
+     * Returns the tool for {@code kafka-run-class}. Classes in {@code kafka.*} are matched by simple name, because many
+     * have moved since tutorials were written.
      */
     static KafkaTool ofClass(String main) {
         if (main.startsWith("kafka.")) {

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 /** The brokers that were started from one installation, and that the current user may stop. */
 public final class RunningBrokers {
 
-    /** As long as a broker may take to stop, and a little. */
-    private static final long PATIENCE_S = 70;
+    /** Slightly longer than a broker's maximum shutdown time. */
+    private static final long STOP_TIMEOUT_S = 70;
 
-    /** Java cannot read the arguments of other processes there. */
+    /** On Windows, Java cannot read the arguments of other processes. */
     private static final boolean IS_WINDOWS =
             System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows");
 
@@ -27,7 +27,7 @@ public final class RunningBrokers {
 
     private RunningBrokers() {}
 
-    /** Lets this process be found where others cannot see what it is: by a file that is named after it and says what it belongs to. */
+    /** On Windows, writes a marker file with this process's id and installation, so that {@link #stop} can find it. */
     public static void announce() throws IOException {
         if (IS_WINDOWS) {
             announce(MARKS, home());
@@ -41,7 +41,7 @@ public final class RunningBrokers {
         Files.writeString(mark, mark(self, home));
     }
 
-    /** Process ids are given out again; together with its start, one is unique. */
+    /** Returns the marker's content. It includes the start time, because process ids are reused. */
     private static String mark(ProcessHandle process, Path home) {
         return process.info().startInstant().map(Object::toString).orElse("") + " " + home;
     }
@@ -50,7 +50,7 @@ public final class RunningBrokers {
         return Path.of(System.getProperty("tailrace.home", "."));
     }
 
-    /** Asks all of them to stop, and waits until they have. */
+    /** Stops the installation's brokers and waits for them to exit. Returns the exit code. */
     public static int stop(Path home) throws IOException, InterruptedException {
         List<ProcessHandle> running = (IS_WINDOWS ? announced(MARKS, home) : started(home)).toList();
         if (running.isEmpty()) {
@@ -64,10 +64,10 @@ public final class RunningBrokers {
         }
         for (ProcessHandle broker : running) {
             try {
-                broker.onExit().get(PATIENCE_S, TimeUnit.SECONDS);
+                broker.onExit().get(STOP_TIMEOUT_S, TimeUnit.SECONDS);
             } catch (TimeoutException | ExecutionException slow) {
                 throw new UsageException(
-                        "broker " + broker.pid() + " still runs after " + PATIENCE_S + " s; see what it logs");
+                        "broker " + broker.pid() + " still runs after " + STOP_TIMEOUT_S + " s; see what it logs");
             }
         }
         return 0;
@@ -99,7 +99,7 @@ public final class RunningBrokers {
             try {
                 return Files.readString(file).equals(mark(process, home));
             } catch (IOException gone) {
-                return false; // with its process
+                return false; // the process deleted its marker on exit
             }
         });
     }

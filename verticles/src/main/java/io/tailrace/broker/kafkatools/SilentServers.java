@@ -13,16 +13,16 @@ import java.util.Optional;
 final class SilentServers {
 
     private static final String OPTION = "--bootstrap-server";
-    private static final int CONNECT_MS = 1_000;
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
 
     private SilentServers() {}
 
-    /** The hint for the user; nothing if a broker listens, or none is named. */
+    /** Returns a hint for the user, or empty if a broker is listening or none is named. */
     static Optional<String> hint(List<String> words) {
         return named(words)
-                .filter(servers -> !isAnyThere(servers))
+                .filter(servers -> !isAnyListening(servers))
                 .map(servers -> "nothing listens on " + servers + " yet; start a broker with "
-                        + KafkaScripts.script("tailrace") + " start. Trying on …");
+                        + KafkaScripts.script("tailrace") + " start. Trying anyway …");
     }
 
     private static Optional<String> named(List<String> words) {
@@ -38,17 +38,17 @@ final class SilentServers {
         return Optional.empty();
     }
 
-    private static boolean isAnyThere(String servers) {
+    private static boolean isAnyListening(String servers) {
         try {
-            return Address.list(servers).stream().anyMatch(SilentServers::isThere);
+            return Address.list(servers).stream().anyMatch(SilentServers::isListening);
         } catch (CommandException unreadable) {
-            return true; // the tool says what it thinks of it
+            return true; // the tool reports the invalid address
         }
     }
 
-    private static boolean isThere(Address address) {
+    private static boolean isListening(Address address) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(address.host(), address.port()), CONNECT_MS);
+            socket.connect(new InetSocketAddress(address.host(), address.port()), CONNECT_TIMEOUT_MS);
             return true;
         } catch (IOException nobody) {
             return false;

@@ -18,12 +18,12 @@ import java.util.stream.Stream;
 /**
  * The jars of Apache Kafka's tools. A distribution has them; a checkout has Maven fetch them on first use.
  *
- * <p>They never meet Tailrace's own class path, which has other versions of some of them.
+ * <p>They get their own class loader, because Tailrace uses other versions of some of them.
  */
 final class ToolJars {
 
-    /** The last one of each list in the build: with it, all are there. */
-    private static final String LAST = "slf4j-simple-";
+    /** The last jar that the build copies. If it exists, the download is complete. */
+    private static final String LAST_JAR_PREFIX = "slf4j-simple-";
 
     private final Path home;
 
@@ -31,7 +31,7 @@ final class ToolJars {
         this.home = home;
     }
 
-    /** A class path of its own for a tool; {@code CLASSPATH} of the environment comes last, as with Kafka's scripts. */
+    /** Returns an isolated class loader for a tool. As in Kafka's scripts, {@code CLASSPATH} comes last. */
     ClassLoader loader(KafkaTool.Jars wanted) throws IOException, InterruptedException {
         Map<String, Path> jars = new TreeMap<>();
         for (KafkaTool.Jars some : KafkaTool.Jars.values()) {
@@ -54,15 +54,15 @@ final class ToolJars {
         Path built = Files.exists(home.resolve("tailrace.jar")) ? home : home.resolve("verticles/target");
         Path folder = built.resolve(some.folder);
         List<Path> jars = jars(folder);
-        if (!isWhole(jars)) {
+        if (!isComplete(jars)) {
             fetch(some, built);
             jars = jars(folder);
         }
         return jars;
     }
 
-    private static boolean isWhole(List<Path> jars) {
-        return jars.stream().anyMatch(jar -> jar.getFileName().toString().startsWith(LAST));
+    private static boolean isComplete(List<Path> jars) {
+        return jars.stream().anyMatch(jar -> jar.getFileName().toString().startsWith(LAST_JAR_PREFIX));
     }
 
     private void fetch(KafkaTool.Jars some, Path built) throws IOException, InterruptedException {

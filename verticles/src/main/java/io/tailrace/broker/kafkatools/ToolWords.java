@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The words after a tool's name, as today's tools read them: options have come and gone since tutorials were written. */
+/** Translates the obsolete tool options of older tutorials into current ones. */
 final class ToolWords {
 
     private static final String SERVER = "--bootstrap-server";
 
-    /** Where it named the brokers to connect to; elsewhere it is a list of ids. */
+    /** The tools whose {@code --broker-list} meant the bootstrap servers. In other tools it is a list of ids. */
     private static final Set<String> WITH_BROKER_LIST = Set.of(
             "kafka-console-producer",
             "kafka-console-consumer",
@@ -22,12 +22,12 @@ final class ToolWords {
             "kafka-verifiable-producer",
             "kafka-verifiable-consumer");
 
-    /** Each is followed by a value. */
+    /** The ZooKeeper options. Each takes a value. */
     private static final Set<String> OF_ZOOKEEPER = Set.of("--zookeeper", "--authorizer-properties", "--authorizer");
 
     private ToolWords() {}
 
-    /** The same request in today's words. */
+    /** Returns the arguments with obsolete options and Kafka's config paths replaced. */
     static List<String> today(String tool, List<String> words, Path home) {
         List<String> today = new ArrayList<>();
         for (String word : words) {
@@ -35,7 +35,7 @@ final class ToolWords {
             String option = equals < 0 ? word : word.substring(0, equals);
             String value = equals < 0 ? word : word.substring(equals + 1);
             if (option.equals("--new-consumer")) {
-                continue; // the only kind that is left
+                continue; // the old consumer no longer exists
             }
             if (option.equals("--broker-list") && WITH_BROKER_LIST.contains(tool)) {
                 today.add(equals < 0 ? SERVER : SERVER + "=" + value);
@@ -47,7 +47,7 @@ final class ToolWords {
         return today;
     }
 
-    /** What to type after the tool's name in place of a request to ZooKeeper; nothing if it is none. */
+    /** Returns the equivalent arguments without ZooKeeper, or empty if the command does not use it. */
     static Optional<String> withoutZooKeeper(List<String> words) {
         List<String> kept = new ArrayList<>();
         boolean asked = false;

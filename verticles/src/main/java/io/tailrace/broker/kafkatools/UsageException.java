@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.kafkatools;
 
-/** The command cannot be carried out as it was typed. The message says what to do. */
+/** Thrown when a command cannot run as given. The message names the next step. */
 final class UsageException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

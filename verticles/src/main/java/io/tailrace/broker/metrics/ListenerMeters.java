@@ -16,13 +16,13 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka connections and requests. Labelled by API and by nothing that clients choose, so there are never more series than APIs.
+ * Kafka connections and requests. The only request label is the API, so clients cannot create more series.
  *
  * <p>Meters are looked up once for each API: a request costs a few additions.
  */
 public final class ListenerMeters implements ListenerMetrics {
 
-    private static final int MOST_APIS = 256;
+    private static final int MAX_APIS = 256;
 
     private final AtomicLong open = new AtomicLong();
     private final Counter opened;
@@ -33,8 +33,10 @@ public final class ListenerMeters implements ListenerMetrics {
     private final LongAdder bytesOut = new LongAdder();
     private final MeterRegistry registry;
 
-    /** Made at the first request of its API: two threads that do it at once get the same meters from the registry. */
-    private final AtomicReferenceArray<@Nullable Api> apis = new AtomicReferenceArray<>(MOST_APIS);
+    /**
+     * The meters by API key, created on first use. A race is harmless, because the registry returns the same meters.
+     */
+    private final AtomicReferenceArray<@Nullable Api> apis = new AtomicReferenceArray<>(MAX_APIS);
 
     private record Api(Timer time, Counter failures, Counter bytesIn, Counter bytesOut) {}
 
@@ -139,7 +141,7 @@ public final class ListenerMeters implements ListenerMetrics {
         of(api).failures.increment();
     }
 
-    /** For the console's charts. */
+    /** Returns the totals for the console's charts. */
     public Traffic.Totals totals() {
         return new Traffic.Totals(bytesIn.sum(), bytesOut.sum(), requests.sum(), open.get());
     }

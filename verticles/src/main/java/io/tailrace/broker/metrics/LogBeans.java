@@ -35,7 +35,7 @@ final class LogBeans {
             bytesOut.add(growth(now.bytesOut(), before.bytesOut()));
         }
 
-        /** A partition that was opened again counts from 0. */
+        /** Returns a counter's increase. A reopened partition restarts at 0. */
         private static long growth(long now, long before) {
             return now < before ? now : now - before;
         }
@@ -97,7 +97,7 @@ final class LogBeans {
                     .flatMap(DescribePartitions.Partition::traffic)
                     .orElse(NONE);
             total.add(traffic, before);
-            if (topics.containsKey(log.topic()) || topics.size() < TopicMeters.MOST_TOPICS) {
+            if (topics.containsKey(log.topic()) || topics.size() < TopicMeters.MAX_TOPICS) {
                 topics.computeIfAbsent(log.topic(), topic -> new Rates()).add(traffic, before);
             }
         }));

@@ -6,7 +6,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tailrace.broker.api.telemetry.ClientMetrics;
 
-/** All that a node counts, in one registry. */
+/** All metrics of a node, in one registry. */
 public final class NodeMetrics {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -15,7 +15,7 @@ public final class NodeMetrics {
     private final GatewayMeters gateway = new GatewayMeters(registry);
     private final ClientMetrics clients = new ClientMetrics();
 
-    /** For parts with meters of their own. Their labels must not be of a client's choosing. */
+    /** Returns the registry, for components with their own meters. Their labels must not come from clients. */
     public MeterRegistry registry() {
         return registry;
     }
@@ -32,7 +32,7 @@ public final class NodeMetrics {
         return gateway;
     }
 
-    /** What clients push. */
+    /** Returns the metrics that clients push (KIP-714). */
     public ClientMetrics clients() {
         return clients;
     }

@@ -26,7 +26,7 @@ final class RecentTimes implements MetricBeans.Attributes {
         snapshots.add(HistogramSnapshot.empty(0, 0, 0));
     }
 
-    /** @param snapshot with counts since the start of the process */
+    /** @param snapshot cumulative counts since the start of the process */
     synchronized void add(HistogramSnapshot snapshot) {
         snapshots.addLast(snapshot);
         if (snapshots.size() > maxIntervals + 1) {

@@ -97,7 +97,7 @@ final class ReplicaBeans {
                 "ReplicasCount", leads ? partition.replicas().size() : 0);
     }
 
-    /** Counts the changes since the image before. */
+    /** Counts the ISR changes and unclean elections since the previous image. */
     synchronized void onImage(ClusterImage image) {
         for (TopicDifference topic : image.topicsSince(seen)) {
             TopicImage before = topic.before();

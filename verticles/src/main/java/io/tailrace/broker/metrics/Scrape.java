@@ -21,10 +21,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics in Prometheus' format. Values that are not counted as they happen (partitions, disks, lag) are collected at a
- * scrape, at most once a second. So are the JVM's own, which would slow the start.
+ * The metrics in Prometheus' format. Values that are not counted as they happen (partitions, disks, lag) are collected
+ * at a scrape, at most once a second. So are the JVM's own, which would slow the start.
  *
- * <p>Safe from any thread; futures complete on the context that asked.
+ * <p>Thread-safe. Futures complete on the caller's context.
  */
 public final class Scrape {
 
@@ -52,11 +52,11 @@ public final class Scrape {
         }
     }
 
-    /** Fails only if the node stops. */
+    /** Returns the metrics text. It fails only if the node stops. */
     public synchronized Future<String> text() {
         long nowMs = System.currentTimeMillis();
         Future<String> known = newest;
-        // A clock that was set back must not make a sample young for ever.
+        // A clock that was set back must not keep a sample fresh forever.
         if (known != null && !known.failed() && nowMs >= takenMs && nowMs - takenMs < FRESH_MS) {
             return known;
         }
@@ -69,7 +69,7 @@ public final class Scrape {
     private Future<String> take() {
         Future<List<DescribePartitions.Reply>> shards =
                 Future.all(bus.askAll(new DescribePartitions())).map(all -> all.list());
-        Future<GroupLags.Sample> behind = lags.sample(StateMeters.MOST_LAGS);
+        Future<GroupLags.Sample> behind = lags.sample(StateMeters.MAX_LAG_SERIES);
         return Future.all(shards, behind)
                 .compose(sampled -> vertx.executeBlocking(() -> {
                     bindOnce();

@@ -22,13 +22,16 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What is, rather than what happened. Names of groups and topics are of clients' choosing, so there is a bound to how many get a series of
- * their own: those that are furthest behind.
+ * Gauges of the node's current state: logs, disks, partitions and consumer lag. Clients choose group and topic names,
+ * so only the largest lags get their own series.
  */
 final class StateMeters {
 
-    /** A scrape of as many takes Prometheus some milliseconds; fifteen thousand groups on fifty partitions each would take it down. */
-    static final int MOST_LAGS = 2_000;
+    /**
+     * The maximum number of lag series. Prometheus scrapes these in milliseconds, but 15,000 groups with 50 partitions
+     * each would overload it.
+     */
+    static final int MAX_LAG_SERIES = 2_000;
 
     private final MetadataView metadata;
     private final AtomicLong logBytes = new AtomicLong();
@@ -99,7 +102,7 @@ final class StateMeters {
                 .register(registry);
         topics = new TopicMeters(registry);
         lag = MultiGauge.builder("tailrace.group.lag.records")
-                .description("From what a group committed to the high watermark; the " + MOST_LAGS + " largest")
+                .description("From what a group committed to the high watermark; the " + MAX_LAG_SERIES + " largest")
                 .register(registry);
     }
 

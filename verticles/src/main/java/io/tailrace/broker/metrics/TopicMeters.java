@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The traffic of each topic on this node. Shards count by partition and restart at 0 when one is reopened; a topic's counters
- * only grow. Clients choose topic names, so only the first {@link #MOST_TOPICS} with traffic get their own series, until they are
+ * only grow. Clients choose topic names, so only the first {@link #MAX_TOPICS} with traffic get their own series, until they are
  * deleted.
  */
 final class TopicMeters {
 
-    static final int MOST_TOPICS = 1_000;
+    static final int MAX_TOPICS = 1_000;
 
     private static final Traffic NONE = new Traffic(0, 0, 0, 0);
 
@@ -32,7 +32,7 @@ final class TopicMeters {
     private final Map<Uuid, Series> topics = new HashMap<>();
     private final AtomicLong leftOut = new AtomicLong();
 
-    /** As it was last seen. */
+    /** The counters of each partition at the last update. */
     private Map<PartitionKey, Traffic> seen = Map.of();
 
     private record Series(Counter recordsIn, Counter bytesIn, Counter recordsOut, Counter bytesOut) {
@@ -63,7 +63,7 @@ final class TopicMeters {
             bytesOut.increment(grown(now.bytesOut(), before.bytesOut()));
         }
 
-        /** A partition that was opened again has counted from 0. */
+        /** Returns a counter's increase. A reopened partition restarts at 0. */
         private static long grown(long now, long before) {
             return now < before ? now : now - before;
         }
@@ -76,11 +76,11 @@ final class TopicMeters {
     TopicMeters(MeterRegistry registry) {
         this.registry = registry;
         Gauge.builder("tailrace.topic.left.out", leftOut, AtomicLong::get)
-                .description("Topics with traffic that have no series: there are " + MOST_TOPICS + " with one")
+                .description("Topics with traffic that have no series: there are " + MAX_TOPICS + " with one")
                 .register(registry);
     }
 
-    /** @param existing ids of all topics */
+    /** @param existing the ids of all topics */
     synchronized void update(List<DescribePartitions.Reply> shards, Set<Uuid> existing) {
         Iterator<Map.Entry<Uuid, Series>> known = topics.entrySet().iterator();
         while (known.hasNext()) {
@@ -112,7 +112,7 @@ final class TopicMeters {
 
     private @Nullable Series series(Uuid id, String name) {
         Series known = topics.get(id);
-        if (known == null && topics.size() < MOST_TOPICS) {
+        if (known == null && topics.size() < MAX_TOPICS) {
             known = Series.of(registry, name);
             topics.put(id, known);
         }

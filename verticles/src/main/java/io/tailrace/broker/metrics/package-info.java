@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The metrics of a node. Safe from any thread. */
+/** The metrics of a node. Thread-safe unless a class says otherwise. */
 @NullMarked
 package io.tailrace.broker.metrics;
 

@@ -70,7 +70,7 @@ class ConfigLoaderTest {
                 "listeners", "PLAINTEXT://localhost:0"));
         assertThatThrownBy(() -> BrokerConfig.of(cluster))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("listeners: PLAINTEXT://localhost:0 has any port");
+                .hasMessageContaining("listeners: PLAINTEXT://localhost:0 has port 0");
 
         cluster.put("advertised.listeners", "PLAINTEXT://localhost:9092");
         assertThat(BrokerConfig.of(cluster).cluster().isClustered()).isTrue();
@@ -365,7 +365,7 @@ class ConfigLoaderTest {
                 .hasMessageContaining("ssl.keystore.location");
         assertThatThrownBy(() -> BrokerConfig.of(Map.of("sasl.server.callback.handler.class", "x")))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("this part of TLS and SASL is not there");
+                .hasMessageContaining("this part of TLS and SASL is not supported");
         assertThatThrownBy(() -> BrokerConfig.of(
                         Map.of("listeners", "SASL_PLAINTEXT://localhost:9093", "sasl.enabled.mechanisms", "NTLM")))
                 .isInstanceOf(ConfigException.class)
