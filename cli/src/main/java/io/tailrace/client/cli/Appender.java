@@ -42,7 +42,10 @@ final class Appender {
     private final InitProducerIdResponseData identity;
     private final Map<Integer, Integer> sequences = new HashMap<>();
     private final Map<Integer, List<SimpleRecord>> batches = new TreeMap<>();
-    private int maxBatchRecords = Integer.MAX_VALUE;
+
+    /** The batch size of each partition whose batch was too large. It must not change while a batch is in flight. */
+    private final Map<Integer, Integer> maxBatchRecords = new HashMap<>();
+
     private int bytes;
     private int keylessPartition;
     private long written;
@@ -170,7 +173,7 @@ final class Appender {
     /** Returns the partition's next batch, which stays the same until it is acknowledged or split. */
     private List<SimpleRecord> next(int partition) {
         List<SimpleRecord> waiting = batches.getOrDefault(partition, List.of());
-        return waiting.subList(0, Math.min(waiting.size(), maxBatchRecords));
+        return waiting.subList(0, Math.min(waiting.size(), maxBatchRecords.getOrDefault(partition, Integer.MAX_VALUE)));
     }
 
     private void onResponse(PartitionProduceResponse answer) {
@@ -193,7 +196,7 @@ final class Appender {
                                     + " accepts; to allow it: tailrace topics alter " + topic
                                     + " --config max.message.bytes=" + 2 * size));
                 } else {
-                    maxBatchRecords = count / 2;
+                    maxBatchRecords.put(partition, count / 2);
                 }
             }
             default -> {

@@ -227,6 +227,16 @@ class CommandsIT {
         assertThat(produced.complaints()).contains("is larger than topic halves accepts", "(3 records are written)");
     }
 
+    @Test
+    void splittingTheBatchOfOnePartitionDoesNotAffectAnother() {
+        done("topics", "create", "split", "-p", "2", "-c", "max.message.bytes=10000");
+        // The key "a" maps to partition 0, and "d" to partition 1. Only the first batch is too large.
+        String text = ("a\t" + "x".repeat(3_000) + "\n").repeat(10) + "d\tsmall\n".repeat(100);
+        typed(text, "produce", "split", "-K", "\\t");
+        assertThat(done("consume", "split", "-e", "-p", "0")).hasSize(10);
+        assertThat(done("consume", "split", "-e", "-p", "1")).hasSize(100);
+    }
+
     /** By habit from kcat, rpk and Kafka's own tools. */
     @Test
     void wordsOfOtherToolsAreUnderstood() {
