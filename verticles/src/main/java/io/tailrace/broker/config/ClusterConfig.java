@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.tailrace.client.cli.text.TextFile;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;

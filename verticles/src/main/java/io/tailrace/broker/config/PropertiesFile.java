@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
+import io.tailrace.client.cli.text.TextFile;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -27,15 +26,11 @@ final class PropertiesFile {
     static Map<String, String> read(Path file) {
         TextFile content = content(file);
         check(file, content);
-        Properties properties = new Properties();
         try {
-            properties.load(new StringReader(content.text()));
+            return content.properties();
         } catch (IOException | IllegalArgumentException unreadable) {
             throw refused("the file " + file + " cannot be read: " + unreadable.getMessage());
         }
-        Map<String, String> values = new HashMap<>();
-        properties.stringPropertyNames().forEach(name -> values.put(name, properties.getProperty(name)));
-        return values;
     }
 
     private static TextFile content(Path file) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.text;
 
+import java.math.RoundingMode;
+import java.math.BigDecimal;
+import io.tailrace.protocol.text.Quantities;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
@@ -28,7 +30,6 @@ public final class Moment {
     public static final String FORMS =
             "earliest, latest, an age (10m, 2h, 7d) or a date (yesterday, 2026-12-20, 2026-12-20T18:00Z)";
 
-    private static final Pattern AGE = Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*([a-z]+)\\s*");
     private static final Pattern ISO = Pattern.compile("(\\d{4})-(\\d\\d?)-(\\d\\d?)(?:[t ]+(.+))?");
     private static final Pattern DOTS = Pattern.compile("(\\d\\d?)\\.\\s?(\\d\\d?)\\.\\s?(\\d{4})(?:[, ]+(.+))?");
     private static final Pattern SLASHES = Pattern.compile("\\d+/\\d+/\\d+.*");
@@ -137,33 +138,9 @@ public final class Moment {
 
     /** Parses a duration such as {@code 90s}, {@code 1h30m} or {@code 2 weeks}. Returns empty for other text. */
     public static OptionalLong ageMs(String text) {
-        Matcher part = AGE.matcher(text.strip().toLowerCase(Locale.ROOT));
-        double sum = 0;
-        int end = 0;
-        while (part.find() && part.start() == end) {
-            long unit = unitMs(part.group(2));
-            if (unit == 0) {
-                return OptionalLong.empty();
-            }
-            sum += Double.parseDouble(part.group(1)) * unit;
-            end = part.end();
-        }
-        return end == 0 || end < text.strip().length() || sum > Long.MAX_VALUE / 2
+        BigDecimal ms = Quantities.millis(text).orElse(null);
+        return ms == null || ms.compareTo(BigDecimal.valueOf(Long.MAX_VALUE / 2)) > 0
                 ? OptionalLong.empty()
-                : OptionalLong.of(Math.round(sum));
-    }
-
-    private static long unitMs(String unit) {
-        return switch (unit) {
-            case "ms" -> 1;
-            case "s", "sec", "secs", "second", "seconds" ->
-                Duration.ofSeconds(1).toMillis();
-            case "m", "min", "mins", "minute", "minutes" ->
-                Duration.ofMinutes(1).toMillis();
-            case "h", "hr", "hrs", "hour", "hours" -> Duration.ofHours(1).toMillis();
-            case "d", "day", "days" -> Duration.ofDays(1).toMillis();
-            case "w", "week", "weeks" -> Duration.ofDays(7).toMillis();
-            default -> 0;
-        };
+                : OptionalLong.of(ms.setScale(0, RoundingMode.HALF_UP).longValue());
     }
 }
