@@ -163,7 +163,7 @@ class CommandsIT {
             TypedLine outcome = run(line.getBytes(UTF_8), "produce", "events", "--json");
             assertThat(outcome.code()).as(line).isOne();
             assertThat(outcome.complaints())
-                    .startsWith("tailrace: line 1 is no ")
+                    .startsWith("tailrace: line 1 is not a")
                     .hasLineCount(1);
         }
         typed("a\n", "produce", "events", "-H", "by=one", "-H", "by=two");
