@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli;
 
-
 import io.tailrace.client.cli.text.TextFile;
 import io.tailrace.client.cli.wire.CommandException;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.config;
 
-import io.tailrace.client.cli.text.TextFile;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.trust.NodeTls;
+import io.tailrace.client.cli.text.TextFile;
 import io.tailrace.cluster.controller.ControllerConfig.Scaling;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.protocol.tls.TlsStores;

@@ -17,8 +17,7 @@ final class Misspelling {
         return known.stream()
                 .sorted()
                 .filter(it -> Math.abs(it.length() - name.length()) <= it.length() / LETTERS_PER_MISTAKE)
-                .filter(it -> EditDistance.between(name, it)
-                        <= it.length() / LETTERS_PER_MISTAKE)
+                .filter(it -> EditDistance.between(name, it) <= it.length() / LETTERS_PER_MISTAKE)
                 .findFirst();
     }
 }

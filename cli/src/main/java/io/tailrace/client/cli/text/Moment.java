@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.text;
 
-import java.math.RoundingMode;
-import java.math.BigDecimal;
 import io.tailrace.protocol.text.Quantities;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.cli.text;
 
-import java.util.Properties;
-import java.util.Map;
-import java.util.HashMap;
-import java.io.StringReader;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
 
 /**
  * The text of a small file, decoded with {@link Utf8Input}.
@@ -22,7 +22,8 @@ import java.nio.file.Path;
 public record TextFile(String text, boolean certain) {
 
     public static TextFile read(Path file) throws IOException {
-        byte[] bytes = Utf8Input.of(new ByteArrayInputStream(Files.readAllBytes(file))).readAllBytes();
+        byte[] bytes =
+                Utf8Input.of(new ByteArrayInputStream(Files.readAllBytes(file))).readAllBytes();
         return Json.utf8(bytes)
                 .map(text -> new TextFile(text, true))
                 .orElseGet(() -> new TextFile(new String(bytes, ISO_8859_1), false));
