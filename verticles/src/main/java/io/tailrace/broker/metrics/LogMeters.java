@@ -10,10 +10,10 @@ import io.tailrace.broker.log.LogMetrics;
 import io.tailrace.broker.log.OverloadMonitor;
 import io.tailrace.broker.log.OverloadMonitor.Cause;
 import io.tailrace.broker.log.OverloadMonitor.Overload;
+import io.tailrace.broker.time.SteadyClock;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The metrics of the log shards, summed for the node. A series for each shard would only show how keys are spread, which
@@ -23,7 +23,7 @@ public final class LogMeters implements LogMetrics {
 
     private static final long RECENT_NANOS = 1_000_000_000;
 
-    private final OverloadMonitor monitor = new OverloadMonitor(LogMeters::cpuLoad, monotonicMs());
+    private final OverloadMonitor monitor = new OverloadMonitor(LogMeters::cpuLoad, SteadyClock.nowMs());
     private final Counter delayed;
     private final Timer syncs;
     private final Counter appends;
@@ -70,10 +70,6 @@ public final class LogMeters implements LogMetrics {
         return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getCpuLoad();
     }
 
-    private static long monotonicMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-    }
-
     @Override
     public void delayed(int replicaId, long millis) {
         delayed.increment(millis / 1000.0);
@@ -82,7 +78,7 @@ public final class LogMeters implements LogMetrics {
 
     @Override
     public void tick() {
-        monitor.tick(monotonicMs());
+        monitor.tick(SteadyClock.nowMs());
     }
 
     @Override

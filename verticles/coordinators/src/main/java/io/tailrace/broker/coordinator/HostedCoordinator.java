@@ -3,6 +3,7 @@ package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.bus.BusException;
+import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.coordinator.CoordinatorEffect;

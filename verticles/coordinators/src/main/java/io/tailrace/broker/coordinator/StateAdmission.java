@@ -2,6 +2,7 @@
 package io.tailrace.broker.coordinator;
 
 import io.tailrace.broker.nodes.StateMemory;
+import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.coordinator.Growth;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.util.function.Supplier;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.share;
 
+import io.tailrace.broker.time.Backoff;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
@@ -42,8 +43,7 @@ final class DeadLetters {
     private static final int READ_BYTES = 1 << 20;
     private static final int MOST = 1_000;
     private static final long TIMEOUT_MS = 30_000;
-    private static final long FIRST_PAUSE_MS = 500;
-    private static final long LONGEST_PAUSE_MS = 30_000;
+    private static final Backoff BACKOFF = new Backoff(500, 30_000);
     private static final short ACKS_ALL = -1;
     private static final short PRODUCER_EPOCH = 0;
     private static final long NOBODY = -1;
@@ -150,7 +150,7 @@ final class DeadLetters {
     }
 
     private void again(List<GivenUp> due, Throwable why) {
-        long pauseMs = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS << Math.min(failures, 10));
+        long pauseMs = BACKOFF.delayMs(failures);
         if (failures++ % 10 == 0) {
             LOG.warn(
                     "group={} {}: dead letters wait and are tried again: {}",

@@ -2,7 +2,7 @@
 package io.tailrace.broker.share;
 
 import io.tailrace.broker.bus.BusException;
-import io.tailrace.broker.coordinator.SteadyClock;
+import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.ByteBudget;
 import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.LeaderClaim;

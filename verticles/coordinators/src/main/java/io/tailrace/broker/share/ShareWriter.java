@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.share;
 
-import io.tailrace.broker.coordinator.SteadyClock;
+import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.SharePartition;
 import io.tailrace.cluster.share.ShareStateAnswer;

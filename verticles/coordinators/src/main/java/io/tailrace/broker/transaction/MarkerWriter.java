@@ -2,6 +2,9 @@
 package io.tailrace.broker.transaction;
 
 import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.coordinator.Batch;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -9,7 +12,6 @@ import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.transaction.Transaction;
 import io.tailrace.cluster.transaction.TransactionStatus;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,7 +41,7 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
     /** What Kafka calls the protocol in which each transaction has an epoch of its own. */
     private static final byte OWN_EPOCH = 2;
 
-    private static final long AGAIN_MS = 50;
+    private static final Backoff BACKOFF = Backoff.fixed(50);
 
     /**
      * Writes the markers.
@@ -49,15 +51,18 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
      * @return whether all partitions know; never fails
      */
     Future<Boolean> write(Transaction ending, int coordinatorEpoch, BooleanSupplier wanted) {
-        Promise<Boolean> done = Promise.promise();
-        attempt(new Work(ending, coordinatorEpoch, wanted, new HashSet<>(ending.partitions())), done);
-        return done.future();
+        Work work = new Work(ending, coordinatorEpoch, new HashSet<>(ending.partitions()));
+        return Retry.until(
+                vertx,
+                Deadline.NEVER,
+                BACKOFF,
+                done -> !done.result() && wanted.getAsBoolean(),
+                retries -> attempt(work));
     }
 
-    private record Work(
-            Transaction ending, int coordinatorEpoch, BooleanSupplier wanted, Set<TopicPartition> unaware) {}
+    private record Work(Transaction ending, int coordinatorEpoch, Set<TopicPartition> unaware) {}
 
-    private void attempt(Work work, Promise<Boolean> done) {
+    private Future<Boolean> attempt(Work work) {
         ClusterImage image = metadata.image();
         Map<Integer, List<TopicPartition>> byLeader = new TreeMap<>();
         work.unaware().removeIf(partition -> {
@@ -70,15 +75,8 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
         List<Future<?>> writes = new ArrayList<>();
         byLeader.forEach((leader, partitions) ->
                 writes.add(leader == nodeId ? tellHere(work, partitions) : tellThere(leader, work, partitions)));
-        Future.join(writes).onComplete(any -> {
-            if (work.unaware().isEmpty()) {
-                done.complete(true);
-            } else if (!work.wanted().getAsBoolean()) {
-                done.complete(false);
-            } else {
-                vertx.setTimer(AGAIN_MS, again -> attempt(work, done));
-            }
-        });
+        return Future.join(writes)
+                .transform(any -> Future.succeededFuture(work.unaware().isEmpty()));
     }
 
     private Future<?> tellHere(Work work, List<TopicPartition> partitions) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.broker.time.Workers;
 import io.tailrace.log.segment.Prefetch;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -8,7 +9,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,8 +33,7 @@ final class PageLoader {
 
     PageLoader(int shard, SyncPriority priority) {
         this.priority = priority;
-        this.thread = new ScheduledThreadPoolExecutor(
-                1, Thread.ofPlatform().daemon().name("tailrace-read-" + shard).factory());
+        this.thread = Workers.scheduled("tailrace-read-" + shard);
     }
 
     /** Loads and releases the pages. The future never fails, and completes on the loader's thread. */

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
+import io.tailrace.broker.time.Workers;
 import io.tailrace.log.SyncTicket;
 import io.tailrace.log.disk.DiskFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -20,25 +18,11 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class SyncHelpers implements SyncTicket.Spread {
 
-    private static final int IDLE_S = 10;
-
-    private final ThreadPoolExecutor threads;
+    private final ExecutorService threads;
     private final FileSystemSync fileSystem = new FileSystemSync(LinuxCalls::get, System::nanoTime);
 
     SyncHelpers(int shard) {
-        AtomicInteger number = new AtomicInteger();
-        threads = new ThreadPoolExecutor(
-                SyncTicket.PIECES - 1,
-                SyncTicket.PIECES - 1,
-                IDLE_S,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                work -> {
-                    Thread thread = new Thread(work, "tailrace-sync-" + shard + "-helper-" + number.getAndIncrement());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        threads = Workers.forSubtasks("tailrace-sync-" + shard + "-helper-", SyncTicket.PIECES - 1);
     }
 
     /** The calling thread runs the first piece, and then waits for the others. */

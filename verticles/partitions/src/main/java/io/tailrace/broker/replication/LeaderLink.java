@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import io.tailrace.broker.time.SteadyClock;
 import io.netty.buffer.ByteBuf;
 import io.tailrace.broker.net.FrameReads;
 import io.tailrace.broker.peer.PeerVerticle;
@@ -71,7 +72,7 @@ final class LeaderLink {
         }
         Promise<ReplicaTransport.Answer> answer = ((ContextInternal) vertx.getOrCreateContext()).promise();
         asked = answer;
-        activeMs = monotonicMs();
+        activeMs = SteadyClock.nowMs();
         firstByteMs = -1;
         watch(timeoutMs + extraTimeoutMs);
         send(new ReplicaMessage.Fetch(
@@ -85,8 +86,8 @@ final class LeaderLink {
     }
 
     private void watch(long timeoutMs) {
-        timerId = vertx.setTimer(Math.max(1, activeMs + timeoutMs - monotonicMs()), fired -> {
-            if (monotonicMs() - activeMs < timeoutMs) {
+        timerId = vertx.setTimer(Math.max(1, activeMs + timeoutMs - SteadyClock.nowMs()), fired -> {
+            if (SteadyClock.nowMs() - activeMs < timeoutMs) {
                 watch(timeoutMs);
                 return;
             }
@@ -106,10 +107,6 @@ final class LeaderLink {
             long maxBytes = Math.min(ReplicaServerVerticle.MAX_BYTES, 2L * maxResponseBytes);
             maxResponseBytes = (int) Math.clamp(bytes * TARGET_TRANSFER_MS / transferMs, MIN_RESPONSE_BYTES, maxBytes);
         }
-    }
-
-    private static long monotonicMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     /** Of no use but while a fetch waits. */
@@ -188,7 +185,7 @@ final class LeaderLink {
         @Override
         public void received() {
             if (isCurrent()) {
-                activeMs = monotonicMs();
+                activeMs = SteadyClock.nowMs();
                 firstByteMs = firstByteMs < 0 ? activeMs : firstByteMs;
             }
         }

@@ -6,51 +6,72 @@ import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.Map;
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the requests that wait for other nodes. The event bus does not report that a node ended before it responded, so a request would wait
- * for its timeout. Here the wait ends as soon as the cluster has given up that incarnation of the node. Thread-safe.
+ * Tracks the requests that wait for other nodes. The event bus does not report that a node ended before it responded,
+ * so a request would wait for its timeout. Here it fails as soon as the cluster image makes it obsolete. Thread-safe.
  */
 public final class AwaitedNodes {
 
-    private record Waiting<T>(long brokerEpoch, Promise<T> first) {
+    private static final Logger LOG = LoggerFactory.getLogger(AwaitedNodes.class);
 
-        void endIfGone(int nodeId, ClusterImage image) {
-            if (isGone(image.brokers().get(nodeId), brokerEpoch)) {
-                first.tryFail("node " + nodeId + " has ended or is cut off");
+    private record Waiting(Predicate<ClusterImage> isObsolete, Supplier<String> reason, Promise<?> result) {
+
+        void failIfObsolete(ClusterImage image) {
+            try {
+                if (isObsolete.test(image)) {
+                    result.tryFail(new ReplyException(ReplyFailure.ERROR, reason.get()));
+                }
+            } catch (RejectedExecutionException e) {
+                LOG.debug("the sender of a request has stopped", e);
             }
         }
     }
 
     private final MetadataView metadata;
-    private final Map<Integer, Set<Waiting<?>>> byNode = new ConcurrentHashMap<>();
+    private final Set<Waiting> waiting = Collections.synchronizedSet(new LinkedHashSet<>());
 
     public AwaitedNodes(MetadataView metadata) {
         this.metadata = metadata;
-        metadata.onChange(
-                image -> byNode.forEach((nodeId, all) -> all.forEach(waiting -> waiting.endIfGone(nodeId, image))));
+        metadata.onChange(image -> List.copyOf(waiting).forEach(request -> request.failIfObsolete(image)));
     }
 
     /**
-     * Waits for an answer, as long as there may be one.
+     * Waits for a response until the node is fenced, removed or restarted.
      *
-     * @param first completed by the answer, or before it
+     * @param result completed with the response, or failed before it
      */
-    public <T> Future<T> await(int nodeId, Future<T> answer, Promise<T> first) {
-        BrokerImage asked = metadata.image().brokers().get(nodeId);
-        if (asked == null || asked.fenced()) {
-            return answer; // the node may have just joined: wait for its response or the timeout
+    public <T> Future<T> await(int nodeId, Future<T> response, Promise<T> result) {
+        BrokerImage node = metadata.image().brokers().get(nodeId);
+        if (node == null || node.fenced()) {
+            return response; // the node may have just joined: wait for its response or the timeout
         }
-        Set<Waiting<?>> all = byNode.computeIfAbsent(nodeId, any -> ConcurrentHashMap.newKeySet());
-        Waiting<T> waiting = new Waiting<>(asked.epoch(), first);
-        all.add(waiting);
-        waiting.endIfGone(nodeId, metadata.image()); // if that changed meanwhile
-        answer.onComplete(done -> all.remove(waiting)).onComplete(first::tryComplete, first::tryFail);
-        return first.future();
+        return await(
+                image -> isGone(image.brokers().get(nodeId), node.epoch()),
+                () -> "node " + nodeId + " has ended or is cut off",
+                response,
+                result);
+    }
+
+    <T> Future<T> await(
+            Predicate<ClusterImage> isObsolete, Supplier<String> reason, Future<T> response, Promise<T> result) {
+        Waiting request = new Waiting(isObsolete, reason, result);
+        waiting.add(request);
+        request.failIfObsolete(metadata.image()); // the image may have changed meanwhile
+        response.onComplete(done -> waiting.remove(request)).onComplete(result::tryComplete, result::tryFail);
+        return result.future();
     }
 
     private static boolean isGone(@Nullable BrokerImage now, long askedEpoch) {

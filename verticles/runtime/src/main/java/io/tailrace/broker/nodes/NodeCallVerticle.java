@@ -65,7 +65,7 @@ public final class NodeCallVerticle extends VerticleBase {
     private final MetadataView metadata;
     private final Map<ReadGate, ReadAt> waiting = new LinkedHashMap<>();
     private final PendingAnswers pending = new PendingAnswers();
-    private @Nullable MessageConsumer<NodeCall> consumer;
+    private @Nullable MessageConsumer<?> consumer;
 
     public NodeCallVerticle(int nodeId, Bus bus, NodeCalls calls, MetadataView metadata) {
         this.nodeId = nodeId;
@@ -84,7 +84,7 @@ public final class NodeCallVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        MessageConsumer<NodeCall> made = calls.serve(nodeId, this::answer);
+        MessageConsumer<?> made = calls.serve(nodeId, this::answer);
         consumer = made;
         return made.completion();
     }

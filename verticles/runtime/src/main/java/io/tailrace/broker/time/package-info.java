@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Aligns periodic tasks, so that an idle node wakes up less often. */
+/** The monotonic clock, deadlines, retries, aligned timers and worker threads. */
 @NullMarked
 package io.tailrace.broker.time;
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.tailrace.broker.coordinator;
+package io.tailrace.broker.time;
 
 import java.util.concurrent.TimeUnit;
 
 /**
- * A clock that starts with the system clock's time and does not follow its later steps, so that a step ends no lock and no session.
+ * A monotonic clock in milliseconds. It starts at the system clock's time and ignores its later steps, so that a step
+ * ends no lock, session or timeout. Thread-safe.
  */
 public final class SteadyClock {
 
@@ -17,7 +18,7 @@ public final class SteadyClock {
         return START_MS + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - START_NANOS);
     }
 
-    /** A moment of this clock as the system clock shows it now. */
+    /** Converts a time of this clock to the system clock. */
     public static long toSystemMs(long steadyMs) {
         return steadyMs + System.currentTimeMillis() - nowMs();
     }

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.nodes;
+
+import io.tailrace.broker.bus.NodeBus;
+import io.tailrace.broker.bus.Receivers;
+import io.tailrace.broker.bus.RecordCodec;
+import io.tailrace.broker.bus.RecordWire;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.eventbus.DeliveryOptions;
+import io.vertx.core.eventbus.MessageConsumer;
+import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.internal.VertxInternal;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Typed requests between nodes, to one event bus address on each node. The channel encodes the messages, applies the
+ * timeout, and stops waiting for a node that is lost.
+ *
+ * <p>Thread-safe. Futures complete on the caller's context. A request that fails may still have been carried out.
+ *
+ * @param <Q> the type of requests
+ * @param <R> the type of responses
+ */
+public final class NodeChannel<Q, R> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeChannel.class);
+
+    /** @param codec the name of the event bus codec, or null if messages travel as plain buffers */
+    private record Format<T>(Class<T> type, @Nullable String codec) {
+
+        Object encode(T message) {
+            if (codec != null) {
+                return message;
+            }
+            Buffer bytes = Buffer.buffer();
+            RecordWire.write(type, message, bytes);
+            return bytes;
+        }
+
+        T decode(Object body) {
+            return codec == null ? RecordWire.read(type, (Buffer) body, 0) : type.cast(body);
+        }
+
+        DeliveryOptions options() {
+            return new DeliveryOptions().setCodecName(codec);
+        }
+    }
+
+    private final VertxInternal vertx;
+    private final NodeBus bus;
+    private final AwaitedNodes awaited;
+    private final IntFunction<String> addresses;
+    private final Format<Q> requests;
+    private final Format<R> responses;
+
+    private NodeChannel(
+            Vertx vertx,
+            MetadataView metadata,
+            IntFunction<String> addresses,
+            Format<Q> requests,
+            Format<R> responses) {
+        this.vertx = (VertxInternal) vertx;
+        this.bus = new NodeBus(vertx);
+        this.awaited = new AwaitedNodes(metadata);
+        this.addresses = addresses;
+        this.requests = requests;
+        this.responses = responses;
+    }
+
+    /** Creates the channel of a sealed family of records, and registers its codec. Call this once per Vert.x instance. */
+    public static <T> NodeChannel<T, T> withCodec(
+            Vertx vertx, MetadataView metadata, IntFunction<String> addresses, Class<T> family, String codec) {
+        vertx.eventBus().registerCodec(new RecordCodec<>(family, codec));
+        Format<T> format = new Format<>(family, codec);
+        return new NodeChannel<>(vertx, metadata, addresses, format, format);
+    }
+
+    /** Creates a channel that is safe beside older releases, which would fail on an unknown codec. */
+    public static <Q, R> NodeChannel<Q, R> withBuffers(
+            Vertx vertx, MetadataView metadata, IntFunction<String> addresses, Class<Q> requests, Class<R> responses) {
+        return new NodeChannel<>(
+                vertx, metadata, addresses, new Format<>(requests, null), new Format<>(responses, null));
+    }
+
+    /** Fails with {@link ReplyException} on a timeout, without a receiver, or if the node is fenced or restarts. */
+    public Future<R> ask(int nodeId, Q request, long timeoutMs) {
+        return awaited.await(nodeId, send(nodeId, request, timeoutMs), promise());
+    }
+
+    /** Asks the holder of a role. Unlike {@link #ask}, this stops waiting when the node loses the role. */
+    public Future<R> askLeader(int nodeId, Q request, long timeoutMs, Predicate<ClusterImage> hasLostRole) {
+        return awaited.await(hasLostRole, () -> "it no longer leads", send(nodeId, request, timeoutMs), promise());
+    }
+
+    private Future<R> send(int nodeId, Q request, long timeoutMs) {
+        DeliveryOptions options = requests.options().setSendTimeout(Math.max(1, timeoutMs));
+        return bus.ask(addresses.apply(nodeId), requests.encode(request), options)
+                .map(reply -> responses.decode(reply.body()));
+    }
+
+    private Promise<R> promise() {
+        return vertx.getOrCreateContext().promise();
+    }
+
+    /** Serves the requests to this node on the calling context. A failure of the handler is logged and fails the request. */
+    public MessageConsumer<?> serve(int nodeId, Function<Q, Future<? extends R>> handler) {
+        String address = addresses.apply(nodeId);
+        return vertx.eventBus()
+                .consumer(address, Receivers.thatAnswer(message -> handler.apply(requests.decode(message.body()))
+                        .onSuccess(response -> bus.answer(message, responses.encode(response), responses.options()))
+                        .onFailure(failure -> {
+                            LOG.error("a request to {} failed", address, failure);
+                            message.fail(0, failure.toString());
+                        })));
+    }
+}
