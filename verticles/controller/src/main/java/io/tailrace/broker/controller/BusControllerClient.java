@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
-import io.tailrace.broker.bus.NodeBus;
 import io.tailrace.broker.controller.ControllerCall.Answer;
 import io.tailrace.broker.controller.ControllerCall.Ask;
 import io.tailrace.broker.controller.ControllerCall.AskQuorum;
 import io.tailrace.broker.controller.ControllerCall.AskVote;
 import io.tailrace.broker.controller.ControllerCall.Quorum;
-import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerReply.Refused;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.QuorumView;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.eventbus.DeliveryOptions;
-import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.ReplyException;
+import io.vertx.core.eventbus.ReplyFailure;
 import java.util.Comparator;
-import java.util.Map;
 import java.util.PriorityQueue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
@@ -38,30 +38,28 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>A reply waits until this node has applied the image that it speaks of. For a controller on this node that is always so; for one elsewhere
  * the log may be a moment behind the reply.
  */
-public final class BusControllerClient implements ControllerClient {
+final class BusControllerClient implements ControllerClient {
 
     /** Further callers get a retriable error, because each holds a promise and a timer. */
     static final int IN_FLIGHT_MAX = 10_000;
 
     /** Between two attempts: an election takes about a second. */
-    private static final long RETRY_MS = 50;
+    private static final Backoff BACKOFF = Backoff.fixed(50);
 
     private record Waiting(long version, Promise<Void> applied) {}
 
     private final Vertx vertx;
-    private final NodeBus bus;
+    private final NodeChannel<ControllerCall, ControllerCall> channel;
     private final int nodeId;
     private final MetadataPublisher images;
     private final AtomicInteger inFlight = new AtomicInteger();
-    /** Which controller is to give each answer that is waited for. */
-    private final Map<Promise<ControllerCall>, Integer> attempts = new ConcurrentHashMap<>();
-
     /** Lowest version first; guarded by itself. */
     private final PriorityQueue<Waiting> waiting = new PriorityQueue<>(Comparator.comparingLong(Waiting::version));
 
-    public BusControllerClient(Vertx vertx, int nodeId, MetadataPublisher images) {
+    BusControllerClient(
+            Vertx vertx, NodeChannel<ControllerCall, ControllerCall> channel, int nodeId, MetadataPublisher images) {
         this.vertx = vertx;
-        this.bus = new NodeBus(vertx);
+        this.channel = channel;
         this.nodeId = nodeId;
         this.images = images;
         images.onChange(this::applied);
@@ -83,8 +81,17 @@ public final class BusControllerClient implements ControllerClient {
             return Future.succeededFuture(
                     refused(Errors.THROTTLING_QUOTA_EXCEEDED, "Too many requests wait for the controller."));
         }
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-        return attempt(request, deadlineNanos).onComplete(any -> inFlight.decrementAndGet());
+        Deadline deadline = Deadline.after(timeoutMs);
+        return Retry.until(
+                        vertx,
+                        deadline,
+                        BACKOFF,
+                        BusControllerClient::isRetriable,
+                        retries -> ask(retries == 0 ? request : repeated(request), deadline.remainingMs()))
+                .compose(
+                        answer -> untilApplied((Answer) answer, deadline.remainingMs()),
+                        BusControllerClient::unanswered)
+                .onComplete(any -> inFlight.decrementAndGet());
     }
 
     @Override
@@ -92,69 +99,33 @@ public final class BusControllerClient implements ControllerClient {
         return ask(new AskQuorum(), timeoutMs).map(answer -> ((Quorum) answer).view());
     }
 
-    private Future<ControllerReply> attempt(ControllerCall request, long deadlineNanos) {
-        long leftMs = leftMs(deadlineNanos);
-        return ask(request, leftMs).transform(asked -> {
-            if (asked.succeeded()) {
-                Answer answer = (Answer) asked.result();
-                return isElsewhere(answer.reply()) && leftMs(deadlineNanos) > RETRY_MS
-                        ? later(request, deadlineNanos)
-                        : untilApplied(answer, leftMs(deadlineNanos));
-            }
-            if (!(asked.cause() instanceof ReplyException failure)) {
-                return Future.failedFuture(asked.cause());
-            }
-            if (leftMs(deadlineNanos) > RETRY_MS) {
-                return later(request, deadlineNanos);
-            }
-            return Future.succeededFuture(
-                    switch (failure.failureType()) {
-                        case TIMEOUT -> refused(Errors.REQUEST_TIMED_OUT, "The controller has not answered in time.");
-                        default -> refused(Errors.NOT_CONTROLLER, "The controller cannot be reached.");
-                    });
-        });
+    private static boolean isRetriable(AsyncResult<ControllerCall> outcome) {
+        return outcome.cause() instanceof ReplyException
+                || (outcome.result() instanceof Answer answer
+                        && answer.reply() instanceof Refused refused
+                        && refused.outcome().error() == Errors.NOT_CONTROLLER);
     }
 
-    private Future<ControllerReply> later(ControllerCall request, long deadlineNanos) {
-        ControllerCall again =
-                request instanceof AskVote it ? new AskVote(it.nodeId(), it.directoryId(), it.votes(), true) : request;
-        return vertx.timer(RETRY_MS, TimeUnit.MILLISECONDS).compose(any -> attempt(again, deadlineNanos));
+    private static ControllerCall repeated(ControllerCall request) {
+        return request instanceof AskVote it ? new AskVote(it.nodeId(), it.directoryId(), it.votes(), true) : request;
     }
 
-    private static boolean isElsewhere(ControllerReply reply) {
-        return reply instanceof Refused it && it.outcome().error() == Errors.NOT_CONTROLLER;
+    private static Future<ControllerReply> unanswered(Throwable cause) {
+        if (!(cause instanceof ReplyException failure)) {
+            return Future.failedFuture(cause);
+        }
+        return Future.succeededFuture(
+                failure.failureType() == ReplyFailure.TIMEOUT
+                        ? refused(Errors.REQUEST_TIMED_OUT, "The controller has not answered in time.")
+                        : refused(Errors.NOT_CONTROLLER, "The controller cannot be reached."));
     }
 
-    private static long leftMs(long deadlineNanos) {
-        return Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime()));
-    }
-
-    /** One attempt; fails with {@link ReplyException} if it came to nothing. */
+    /** Makes one attempt, which fails with {@link ReplyException} if there is no response. */
     private Future<ControllerCall> ask(ControllerCall call, long timeoutMs) {
         int known = images.image().controllerId();
         int controller = known >= 0 ? known : nodeId;
-        DeliveryOptions options =
-                new DeliveryOptions().setCodecName(ControllerCall.CODEC).setSendTimeout(Math.max(1, timeoutMs));
-        Promise<ControllerCall> answer = Promise.promise();
-        attempts.put(answer, controller);
-        bus.<ControllerCall>ask(Addresses.controller(controller), call, options)
-                .map(Message::body)
-                .onSuccess(answer::tryComplete)
-                .onFailure(answer::tryFail);
-        abandonAttempts(images.image());
-        return answer.future().onComplete(any -> attempts.remove(answer));
-    }
-
-    /** Stops waiting for a node that is no longer the controller. */
-    private void abandonAttempts(ClusterImage image) {
-        if (image.controllerId() >= 0) {
-            attempts.forEach((answer, controller) -> {
-                if (controller != image.controllerId()) {
-                    answer.tryFail(new ReplyException(
-                            io.vertx.core.eventbus.ReplyFailure.NO_HANDLERS, "another node controls now"));
-                }
-            });
-        }
+        return channel.askLeader(
+                controller, call, timeoutMs, image -> image.controllerId() >= 0 && image.controllerId() != controller);
     }
 
     private Future<ControllerReply> untilApplied(Answer answer, long timeoutMs) {
@@ -176,7 +147,6 @@ public final class BusControllerClient implements ControllerClient {
     }
 
     private void applied(ClusterImage image) {
-        abandonAttempts(image);
         while (true) {
             Waiting entry;
             synchronized (waiting) {

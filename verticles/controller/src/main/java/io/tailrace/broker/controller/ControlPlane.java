@@ -2,6 +2,11 @@
 package io.tailrace.broker.controller;
 
 import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.nodes.NodeChannel;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
+import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.NodeMoves;
 import io.tailrace.cluster.metadata.BrokerImage;
@@ -43,7 +48,7 @@ public final class ControlPlane {
     private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
 
     /** Between two attempts to register. */
-    private static final long RETRY_MS = 100;
+    private static final Backoff BACKOFF = Backoff.fixed(100);
 
     /** A registration may be lost on its way, and can be repeated: so it is asked again while there is time. */
     private static final int REGISTRATION_ATTEMPTS = 4;
@@ -95,8 +100,10 @@ public final class ControlPlane {
         this.policy = policy;
         this.incarnationId = config.incarnationId().orElseGet(Uuid::randomUuid);
         this.config = config.with(incarnationId);
-        this.verticle = new ControllerVerticle(bus, this.config, policy, log, votersMost, images, nodeFailure);
-        this.client = new BusControllerClient(vertx, config.nodeId(), images);
+        NodeChannel<ControllerCall, ControllerCall> channel =
+                NodeChannel.withCodec(vertx, images, Addresses::controller, ControllerCall.class, ControllerCall.CODEC);
+        this.verticle = new ControllerVerticle(bus, channel, this.config, policy, log, votersMost, images, nodeFailure);
+        this.client = new BusControllerClient(vertx, channel, config.nodeId(), images);
     }
 
     /** Opens the metadata log and waits until some node leads it. Fails if the log cannot be opened, or belongs to another cluster. */
@@ -127,7 +134,7 @@ public final class ControlPlane {
     public Future<Long> register(
             List<Endpoint> endpoints, Optional<String> rack, long previousBrokerEpoch, long timeoutMs) {
         this.endpoints = List.copyOf(endpoints);
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        Deadline deadline = Deadline.after(timeoutMs);
         return register(registration(rack, previousBrokerEpoch), timeoutMs).compose(epoch -> {
             Heartbeat beating = new Heartbeat(
                     vertx,
@@ -144,9 +151,7 @@ public final class ControlPlane {
             heartbeat = beating;
             beating.start();
             return untilActive(epoch)
-                    .timeout(
-                            Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime())),
-                            TimeUnit.MILLISECONDS)
+                    .timeout(deadline.remainingMs(), TimeUnit.MILLISECONDS)
                     .recover(failure -> Future.failedFuture(
                             failure instanceof TimeoutException
                                     ? new TimeoutException("node " + config.nodeId()
@@ -253,28 +258,24 @@ public final class ControlPlane {
     }
 
     private Future<Long> register(RegisterBroker request, long timeoutMs) {
-        return register(
-                request,
-                timeoutMs / REGISTRATION_ATTEMPTS,
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        Deadline deadline = Deadline.after(timeoutMs);
+        long attemptMs = Math.max(1, timeoutMs / REGISTRATION_ATTEMPTS);
+        return Retry.<ControllerReply>until(
+                        vertx,
+                        deadline,
+                        BACKOFF,
+                        reply -> reply.succeeded()
+                                && WORTH_A_RETRY.contains(
+                                        outcome(reply.result()).error()),
+                        retries -> client.submit(request, Math.min(attemptMs, deadline.remainingMs())))
+                .compose(reply -> reply instanceof BrokerRegistered registered
+                                && registered.outcome().isOk()
+                        ? Future.succeededFuture(registered.brokerEpoch())
+                        : Future.failedFuture("Node " + config.nodeId() + " cannot join the cluster: "
+                                + outcome(reply).message()));
     }
 
-    private Future<Long> register(RegisterBroker request, long attemptMs, long deadlineNanos) {
-        long leftMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-        return client.submit(request, Math.max(1, Math.min(attemptMs, leftMs))).compose(reply -> {
-            if (reply instanceof BrokerRegistered registered
-                    && registered.outcome().isOk()) {
-                return Future.succeededFuture(registered.brokerEpoch());
-            }
-            Outcome outcome = refusal(reply);
-            if (WORTH_A_RETRY.contains(outcome.error()) && leftMs > RETRY_MS) {
-                return vertx.timer(RETRY_MS).compose(any -> register(request, attemptMs, deadlineNanos));
-            }
-            return Future.failedFuture("Node " + config.nodeId() + " cannot join the cluster: " + outcome.message());
-        });
-    }
-
-    private static Outcome refusal(ControllerReply reply) {
+    private static Outcome outcome(ControllerReply reply) {
         return switch (reply) {
             case BrokerRegistered it -> it.outcome();
             case Refused it -> it.outcome();

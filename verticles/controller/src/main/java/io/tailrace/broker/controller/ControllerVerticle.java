@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
-import io.tailrace.broker.bus.Receivers;
-import io.tailrace.broker.bus.RecordCodec;
 import io.tailrace.broker.controller.ControllerCall.Answer;
 import io.tailrace.broker.controller.ControllerCall.Ask;
 import io.tailrace.broker.controller.ControllerCall.AskQuorum;
 import io.tailrace.broker.controller.ControllerCall.AskVote;
 import io.tailrace.broker.controller.ControllerCall.Quorum;
+import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.time.Metronome;
-import io.tailrace.cluster.bus.Addresses;
+import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.controller.Controller;
 import io.tailrace.cluster.controller.ControllerConfig;
 import io.tailrace.cluster.controller.ControllerEffect;
@@ -44,8 +43,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
-import io.vertx.core.eventbus.DeliveryOptions;
-import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -54,7 +51,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -71,8 +67,6 @@ import org.slf4j.LoggerFactory;
 public final class ControllerVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControllerVerticle.class);
-
-    private static final DeliveryOptions ANSWER = new DeliveryOptions().setCodecName(ControllerCall.CODEC);
 
     /** How often the sessions of nodes are checked while no node is suspected; more often if sessions are short. */
     private static final long TICK_MS = 2_000;
@@ -94,7 +88,7 @@ public final class ControllerVerticle extends VerticleBase {
     private final Consumer<String> nodeFailure;
     private final Controller controller;
     private final SecureRandom random = new SecureRandom();
-    private final Map<Long, Message<ControllerCall>> asked = new HashMap<>();
+    private final Map<Long, Promise<ControllerCall>> asked = new HashMap<>();
     private final Queue<ControllerEvent> events = new ArrayDeque<>();
     private final Promise<Void> controllerKnown = Promise.promise();
     private long nextRequest;
@@ -104,20 +98,22 @@ public final class ControllerVerticle extends VerticleBase {
     /** Of the timer that watches the sessions of nodes; there is one while this node controls. */
     private @Nullable Long watchId;
 
-    private volatile @Nullable MessageConsumer<ControllerCall> consumer;
+    private volatile @Nullable MessageConsumer<?> consumer;
 
     /** Where all of this runs, from the start on. */
     private volatile @Nullable Context home;
 
     private final Optional<Context> bus;
+    private final NodeChannel<ControllerCall, ControllerCall> channel;
 
     /**
      * @param bus where the event bus hears other nodes: the controller runs there too, so that a heartbeat wakes one event loop and not two; empty for one of its own
      * @param votersMost how many nodes are to vote in the metadata log
      * @param nodeFailure called once on this verticle's event loop, with the reason, when this node must stop
      */
-    public ControllerVerticle(
+    ControllerVerticle(
             Optional<Context> bus,
+            NodeChannel<ControllerCall, ControllerCall> channel,
             ControllerConfig config,
             ConfigPolicy policy,
             MetadataLog log,
@@ -125,6 +121,7 @@ public final class ControllerVerticle extends VerticleBase {
             MetadataPublisher images,
             Consumer<String> nodeFailure) {
         this.bus = bus;
+        this.channel = channel;
         this.config = config;
         this.log = log;
         this.decommission = new Decommission(config.nodeId(), log, votersMost);
@@ -143,13 +140,12 @@ public final class ControllerVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        vertx.eventBus().registerCodec(new RecordCodec<>(ControllerCall.class, ControllerCall.CODEC));
         Context mine = bus.orElse(context);
         home = mine;
         Promise<Void> taking = Promise.promise();
         mine.runOnContext(any -> {
-            MessageConsumer<ControllerCall> asked = vertx.eventBus().consumer(Addresses.controller(config.nodeId()));
-            consumer = asked.handler(Receivers.thatAnswer(this::onAsked));
+            MessageConsumer<?> asked = channel.serve(config.nodeId(), this::onAsked);
+            consumer = asked;
             asked.completion().onComplete(taking);
         });
         Future<Void> opened = vertx.executeBlocking(() -> {
@@ -206,31 +202,33 @@ public final class ControllerVerticle extends VerticleBase {
             log.close();
             return null;
         });
-        MessageConsumer<ControllerCall> taking = consumer;
+        MessageConsumer<?> taking = consumer;
         return taking == null ? closed : taking.unregister().eventually(() -> closed);
     }
 
-    private void onAsked(Message<ControllerCall> message) {
-        if (message.body() instanceof Ask ask && ask.request() instanceof UnregisterBroker unregister) {
-            decommission
+    private Future<ControllerCall> onAsked(ControllerCall call) {
+        if (call instanceof Ask ask && ask.request() instanceof UnregisterBroker unregister) {
+            return decommission
                     .expel(vertx, unregister.nodeId())
-                    .onSuccess(expelled -> submit(message, unregister))
-                    .onFailure(failure -> message.reply(refused(failure), ANSWER));
-        } else if (message.body() instanceof Ask ask) {
+                    .compose(expelled -> submit(unregister), failure -> Future.succeededFuture(refused(failure)));
+        }
+        if (call instanceof Ask ask) {
             if (ask.request() instanceof BrokerHeartbeat node) {
                 voteKeeper.heard(node);
                 if (node.wantShutdown()) {
                     take(new VotersKnown(voteKeeper.voters()));
                 }
             }
-            submit(message, ask.request());
-        } else if (message.body() instanceof AskQuorum) {
-            message.reply(new Quorum(log.describe()), ANSWER);
-        } else if (message.body() instanceof AskVote asked) {
-            votes.set(vertx, asked)
-                    .onSuccess(outcome -> message.reply(new Answer(new Done(outcome), 0), ANSWER))
-                    .onFailure(failure -> message.reply(refused(failure), ANSWER));
+            return submit(ask.request());
         }
+        if (call instanceof AskVote vote) {
+            return votes.set(vertx, vote)
+                    .<ControllerCall>map(outcome -> new Answer(new Done(outcome), 0))
+                    .otherwise(ControllerVerticle::refused);
+        }
+        return call instanceof AskQuorum
+                ? Future.succeededFuture(new Quorum(log.describe()))
+                : Future.failedFuture("not a request: " + call);
     }
 
     private void unregister(int departedNode) {
@@ -244,10 +242,12 @@ public final class ControllerVerticle extends VerticleBase {
                         failure.getMessage()));
     }
 
-    private void submit(Message<ControllerCall> message, ControllerRequest request) {
+    private Future<ControllerCall> submit(ControllerRequest request) {
         long id = nextRequest++;
-        asked.put(id, message);
+        Promise<ControllerCall> response = Promise.promise();
+        asked.put(id, response);
         take(new Submitted(id, request, seed(request)));
+        return response.future();
     }
 
     /** Drawn only for requests that can create topics: heartbeats come every second, and randomness is expensive. */
@@ -272,9 +272,7 @@ public final class ControllerVerticle extends VerticleBase {
         stepping = true;
         try {
             for (ControllerEvent next = events.poll(); next != null; next = events.poll()) {
-                controller
-                        .step(next, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()))
-                        .forEach(this::carryOut);
+                controller.step(next, SteadyClock.nowMs()).forEach(this::carryOut);
             }
         } finally {
             stepping = false;
@@ -314,8 +312,7 @@ public final class ControllerVerticle extends VerticleBase {
             watchId = Metronome.setPeriodic(vertx, tickMs, () -> {
                 take(new Ticked());
                 voteKeeper.tick(vertx, images.image());
-                departed.due(images.image(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime()))
-                        .forEach(this::unregister);
+                departed.due(images.image(), SteadyClock.nowMs()).forEach(this::unregister);
             });
             beAlert(); // the controller before this one may hang
         } else if (!controls && watchId != null) {
@@ -325,9 +322,9 @@ public final class ControllerVerticle extends VerticleBase {
     }
 
     private void reply(Reply it) {
-        Message<ControllerCall> message = asked.remove(it.requestId());
-        if (message != null) {
-            message.reply(new Answer(it.reply(), it.version()), ANSWER);
+        Promise<ControllerCall> response = asked.remove(it.requestId());
+        if (response != null) {
+            response.complete(new Answer(it.reply(), it.version()));
         }
     }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.controller;
 
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.tailrace.cluster.metadata.QuorumView;
 import io.vertx.core.Future;
@@ -19,7 +22,7 @@ import org.slf4j.LoggerFactory;
 record QuorumChange(int nodeId, MetadataLog log) {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumChange.class);
-    private static final long RETRY_MS = 200;
+    private static final Backoff BACKOFF = Backoff.fixed(200);
 
     /** The request is another node's to answer. */
     static final class ElsewhereException extends RuntimeException {
@@ -48,23 +51,23 @@ record QuorumChange(int nodeId, MetadataLog log) {
      * @return fails with {@link ElsewhereException}, and at once, if another node leads the log or came to lead it
      */
     <T> Future<T> make(Vertx vertx, String what, long patienceMs, Attempt<T> attempt) {
-        return make(vertx, what, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs), attempt, false);
+        Deadline deadline = Deadline.after(patienceMs);
+        return Retry.until(
+                vertx,
+                deadline,
+                BACKOFF,
+                outcome -> outcome.failed() && !(outcome.cause() instanceof ElsewhereException),
+                retries -> attempt(what, deadline, attempt, retries > 0));
     }
 
-    private <T> Future<T> make(Vertx vertx, String what, long deadlineNanos, Attempt<T> attempt, boolean again) {
+    private <T> Future<T> attempt(String what, Deadline deadline, Attempt<T> attempt, boolean again) {
         QuorumView quorum = log.describe();
         if (quorum.leaderId() != nodeId) {
             return Future.failedFuture(new ElsewhereException("This node does not lead the metadata log."));
         }
-        long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime()));
-        return attempt.in(quorum, again).timeout(leftMs, TimeUnit.MILLISECONDS).recover(failure -> {
-            if (failure instanceof ElsewhereException || System.nanoTime() - deadlineNanos >= 0) {
-                return Future.failedFuture(failure);
-            }
-            LOG.info("{} cannot be changed yet: {}", what, failure.getMessage());
-            return vertx.timer(RETRY_MS, TimeUnit.MILLISECONDS)
-                    .compose(any -> make(vertx, what, deadlineNanos, attempt, true));
-        });
+        return attempt.in(quorum, again)
+                .timeout(deadline.remainingMs(), TimeUnit.MILLISECONDS)
+                .onFailure(failure -> LOG.info("{} cannot be changed yet: {}", what, failure.getMessage()));
     }
 
     /** A stage of the log's, on the context of the controller. */
