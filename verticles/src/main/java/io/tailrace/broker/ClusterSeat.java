@@ -14,6 +14,9 @@ import io.tailrace.broker.peer.PeerVerticle;
 import io.tailrace.broker.peer.QuorumTransport;
 import io.tailrace.broker.quorum.PeerTransport;
 import io.tailrace.broker.quorum.QuorumConfig;
+import io.tailrace.broker.quorum.RatisMetadataLog;
+import io.tailrace.broker.replication.LinkReplicaTransport;
+import io.tailrace.broker.replication.ReplicaTransport;
 import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.metadata.MetadataLog;
 import io.vertx.core.Context;
@@ -28,7 +31,7 @@ import java.util.function.IntConsumer;
 /**
  * This node's place among the others: its cluster port, and what it found out there. A node alone has no port and begins its own cluster.
  */
-final class ClusterSeat {
+final class ClusterSeat implements ClusterLinks {
 
     /** A voter needs an address; it is not dialled while there is no other voter. */
     private static final String NO_ADDRESS = "127.0.0.1:1";
@@ -119,8 +122,8 @@ final class ClusterSeat {
         return membership;
     }
 
-    /** Where the event bus hears other nodes; empty for a node alone. */
-    Optional<Context> bus() {
+    @Override
+    public Optional<Context> bus() {
         return membership.flatMap(DirectMembership::bus);
     }
 
@@ -129,15 +132,21 @@ final class ClusterSeat {
         return formation.flatMap(ClusterFormation::conflict);
     }
 
-    PeerTransport transport() {
-        return transport;
+    @Override
+    public MetadataLog metadataLog(MetaProperties directory) {
+        return new RatisMetadataLog(quorum(directory), transport);
     }
 
-    /**
-     * @param ended receives the id of each node that its machine reports as ended
-     * @param silent receives the id of each node that does not answer the leader of the metadata log
-     */
-    void onTrouble(IntConsumer ended, IntConsumer silent) {
+    @Override
+    public ReplicaTransport replicaTransport(Vertx vertx) {
+        return peers.isEmpty() || membership.isEmpty()
+                ? ReplicaTransport.none()
+                : new LinkReplicaTransport(
+                        vertx, new LinkReplicaTransport.Nodes(peers.get(), membership.get()::addressOf));
+    }
+
+    @Override
+    public void onTrouble(IntConsumer ended, IntConsumer silent) {
         if (transport instanceof QuorumTransport it) {
             it.onEnded(ended);
             it.onSilent(silent);
@@ -145,7 +154,7 @@ final class ClusterSeat {
     }
 
     /** How this node takes part in the metadata log. */
-    QuorumConfig quorum(MetaProperties directory) {
+    private QuorumConfig quorum(MetaProperties directory) {
         String address =
                 config.cluster().advertised().map(PeerAddress::toString).orElse(NO_ADDRESS);
         QuorumConfig.Voter self = new QuorumConfig.Voter(config.node().id(), directory.directoryId(), address);
@@ -155,8 +164,8 @@ final class ClusterSeat {
                 : QuorumConfig.joining(logDir(config), directory.clusterId(), self, snapshotBytes);
     }
 
-    /** Lets others in from now on, and asks to be let in. */
-    void takePart(MetaProperties directory, MetadataLog log) {
+    @Override
+    public void takePart(MetaProperties directory, MetadataLog log) {
         formation.ifPresent(it -> it.takePart(
                 directory.clusterId(),
                 directory.directoryId(),
@@ -168,7 +177,8 @@ final class ClusterSeat {
                         observes ? 0 : config.cluster().voters()))));
     }
 
-    void leave() {
+    @Override
+    public void leave() {
         formation.ifPresent(ClusterFormation::stop);
     }
 }

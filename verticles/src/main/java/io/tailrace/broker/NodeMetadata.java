@@ -14,7 +14,6 @@ import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.controller.MetaProperties;
 import io.tailrace.broker.controller.NodeFeatures;
 import io.tailrace.broker.peer.PeerAddress;
-import io.tailrace.broker.quorum.RatisMetadataLog;
 import io.tailrace.cluster.config.BrokerKeys;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.KafkaConfigPolicy;
@@ -48,7 +47,7 @@ final class NodeMetadata {
     private final BrokerConfig config;
     private final NodeProperties properties;
     private final ControlPlane plane;
-    private final ClusterSeat seat;
+    private final ClusterLinks links;
     private final MetaProperties directory;
     private final MetadataLog log;
     private final List<String> directoryIds;
@@ -59,27 +58,27 @@ final class NodeMetadata {
     NodeMetadata(
             Vertx vertx,
             BrokerConfig config,
-            ClusterSeat seat,
+            ClusterLinks links,
             List<MetaProperties> claimed,
             List<MetadataRecord> restored,
             Consumer<Throwable> broken) {
         this.config = config;
-        this.seat = seat;
+        this.links = links;
         ConfigSchema keys = ConfigSchema.of(BrokerKeys.defineGroupDefaults(KnownKeys.definition()));
         this.properties = new NodeProperties(config.node().id(), keys, config.explicit());
         this.directory = claimed.get(0);
         this.directoryIds = claimed.stream().map(MetaProperties::directoryId).toList();
-        this.log = new RatisMetadataLog(seat.quorum(directory), seat.transport());
+        this.log = links.metadataLog(directory);
         this.plane = new ControlPlane(
                 vertx,
-                seat.bus(),
+                links.bus(),
                 controllerConfig(directory, restored),
                 config.cluster().heartbeatMs(),
                 config.cluster().voters(),
                 new KafkaConfigPolicy(keys, config.explicit()),
                 log,
                 reason -> broken.accept(new IllegalStateException(reason)));
-        seat.onTrouble(plane::ended, plane::suspect);
+        links.onTrouble(plane::ended, plane::suspect);
     }
 
     MetadataView view() {
@@ -93,11 +92,6 @@ final class NodeMetadata {
     /** Whether the controller has heard of this node just now. From any thread. */
     boolean inTouch() {
         return plane.inTouch();
-    }
-
-    /** Returns why this node is not ready, if another cluster serves at its configured addresses. From any thread. */
-    Optional<String> conflict() {
-        return seat.conflict();
     }
 
     ControllerClient controller() {
@@ -116,7 +110,7 @@ final class NodeMetadata {
     /** Opens the metadata log, and has this node let into it. */
     Future<?> start() {
         Future<Void> known = plane.start();
-        seat.takePart(directory, log);
+        links.takePart(directory, log);
         return known;
     }
 
@@ -182,7 +176,7 @@ final class NodeMetadata {
     }
 
     Future<Void> stop() {
-        seat.leave();
+        links.leave();
         return plane.stop();
     }
 

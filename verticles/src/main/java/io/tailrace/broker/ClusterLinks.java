@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker;
+
+import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.replication.ReplicaTransport;
+import io.tailrace.cluster.metadata.MetadataLog;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import java.util.Optional;
+import java.util.function.IntConsumer;
+
+/** Connects a {@link NodeCore} to the other nodes. A broker uses Ratis and sockets for this, and the simulation does not. */
+public interface ClusterLinks {
+
+    /** Creates this node's replica of the metadata log, without starting it. */
+    MetadataLog metadataLog(MetaProperties directory);
+
+    ReplicaTransport replicaTransport(Vertx vertx);
+
+    /** Returns the context on which the event bus receives from other nodes; empty for a single node. */
+    Optional<Context> bus();
+
+    /**
+     * @param ended receives the id of each node whose process is known to have ended
+     * @param silent receives the id of each node that does not respond to the leader of the metadata log
+     */
+    void onTrouble(IntConsumer ended, IntConsumer silent);
+
+    /** Joins the metadata log, and admits other nodes from now on. */
+    void takePart(MetaProperties directory, MetadataLog log);
+
+    /** Stops admitting other nodes. */
+    void leave();
+}

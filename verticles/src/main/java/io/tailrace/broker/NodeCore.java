@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker;
+
+import io.tailrace.broker.access.Gatekeeper;
+import io.tailrace.broker.api.ApiCallVerticle;
+import io.tailrace.broker.api.NodeProperties;
+import io.tailrace.broker.audit.AuditLog;
+import io.tailrace.broker.bus.Bus;
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.config.GroupConfig;
+import io.tailrace.broker.config.StorageConfig;
+import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.gateway.ClusterLogs;
+import io.tailrace.broker.group.GroupCoordinatorVerticle;
+import io.tailrace.broker.group.GroupCoordinators;
+import io.tailrace.broker.log.CleanerVerticle;
+import io.tailrace.broker.log.LogMemoryShare;
+import io.tailrace.broker.log.MovePace;
+import io.tailrace.broker.log.OpenFileShare;
+import io.tailrace.broker.log.PartitionLogVerticle;
+import io.tailrace.broker.log.ScrubVerticle;
+import io.tailrace.broker.log.ShardPorts;
+import io.tailrace.broker.log.ShardRules;
+import io.tailrace.broker.log.SyncPriority;
+import io.tailrace.broker.metrics.NodeMetrics;
+import io.tailrace.broker.nodes.NodeApis;
+import io.tailrace.broker.nodes.NodeCallVerticle;
+import io.tailrace.broker.nodes.NodeCalls;
+import io.tailrace.broker.replication.ReplicaFetcherVerticle;
+import io.tailrace.broker.replication.ReplicaPorts;
+import io.tailrace.broker.replication.ReplicaServerVerticle;
+import io.tailrace.broker.request.ApiRegistry;
+import io.tailrace.broker.schemas.NodeRegistry;
+import io.tailrace.broker.transaction.TransactionCoordinatorVerticle;
+import io.tailrace.cluster.group.GroupMachine;
+import io.tailrace.cluster.group.consumer.ConsumerKind;
+import io.tailrace.cluster.group.share.ShareKind;
+import io.tailrace.cluster.group.streams.StreamsKind;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.transaction.TransactionRules;
+import io.tailrace.log.LogDirectories;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node without its sockets: metadata, shards, replication, coordinators and the handlers of Kafka's APIs.
+ * {@link Broker} adds the listeners and the gateway. The simulation runs this class as it is. Thread-safe.
+ */
+public final class NodeCore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCore.class);
+
+    /** How often the node checks for expired transactional ids. */
+    private static final long TRANSACTION_EXPIRY_CHECK_MS = 3_600_000;
+
+    final NodeMetadata metadata;
+    final LiveConfig live;
+    final Gatekeeper gatekeeper;
+    final Bus bus;
+    final NodeCalls calls;
+    final NodeApis nodes;
+    final NodeRegistry schemas;
+    final NodeMetrics metrics = new NodeMetrics();
+
+    private final Vertx vertx;
+    private final BrokerConfig config;
+    private final ClusterLinks links;
+    private final LogDirectories directories;
+    private final Optional<AuditLog> audit;
+    private final BackupDeployment backup;
+    private final Lifecycle lifecycle = new Lifecycle();
+    private final Promise<Throwable> broken = Promise.promise();
+    private final List<PartitionLogVerticle> logs = new CopyOnWriteArrayList<>();
+    private volatile @Nullable ApiRegistry apis;
+
+    /**
+     * @param claimed the identity of each log directory
+     * @param restored the first metadata records of a cluster that is restored from a backup; else empty
+     */
+    public NodeCore(
+            Vertx vertx,
+            BrokerConfig config,
+            ClusterLinks links,
+            LogDirectories directories,
+            List<MetaProperties> claimed,
+            List<MetadataRecord> restored) {
+        this.vertx = vertx;
+        this.config = config;
+        this.links = links;
+        this.directories = directories;
+        this.metadata = new NodeMetadata(vertx, config, links, claimed, restored, broken::tryComplete);
+        if (!directories.failures().isEmpty()) {
+            metadata.logLost();
+        }
+        this.live = new LiveConfig(vertx, config, metadata.view());
+        this.bus = new Bus(vertx, config.node().id(), config.node().shards());
+        this.calls = new NodeCalls(vertx, metadata.view());
+        this.audit = config.security().audits()
+                ? Optional.of(new AuditLog(
+                        vertx,
+                        config.node().id(),
+                        new ClusterLogs(vertx, config.node().id(), bus, metadata.view(), calls),
+                        metadata.view(),
+                        metadata.controller()))
+                : Optional.empty();
+        this.gatekeeper = new Gatekeeper(
+                vertx,
+                () -> live.get().security(),
+                metadata.view(),
+                metadata.controller(),
+                audit,
+                metadata::setting,
+                metrics.listeners());
+        this.nodes = new NodeApis(config.node().id(), bus, calls);
+        this.schemas = RegistryDeployment.of(vertx, config, bus, metadata, calls);
+        this.backup = new BackupDeployment(vertx, config, bus, metadata, nodes);
+    }
+
+    /** Returns the components in the order of their start. Each may use those before it. */
+    private List<Component> components() {
+        StorageConfig storage = config.storage();
+        return List.of(
+                storage(),
+                Component.starting("registration", () -> metadata.register(vertx)),
+                Component.verticles("replication", vertx, this::startReplication),
+                // It stops after the coordinators, because their stop completes the calls that it waits for.
+                Component.verticle(
+                        "calls from other nodes",
+                        vertx,
+                        () -> new NodeCallVerticle(config.node().id(), bus, calls, metadata.view()),
+                        NodeCallVerticle.options()),
+                Component.verticles("group coordinators", vertx, this::startGroups),
+                Component.verticles(
+                        "share groups",
+                        vertx,
+                        new ShareDeployment(vertx, config.node().id(), bus, metadata, live, nodes, calls)::start),
+                Component.verticle("transaction coordinators", vertx, this::transactions, new DeploymentOptions()),
+                Component.verticles("backup", vertx, deployed -> backup.start(metrics.registry(), deployed)),
+                Component.verticle("cleaner", vertx, this::cleaner, CleanerVerticle.options())
+                        .onlyIf(storage.cleaner().isEnabled()),
+                Component.verticle("scrub", vertx, this::scrub, ScrubVerticle.options())
+                        .onlyIf(storage.scrub().isEnabled()),
+                new Component("schema registry", this::startRegistry, schemas::stop),
+                Component.starting("APIs", this::startApis));
+    }
+
+    /** Starts the node. If this fails, the caller must call {@link #stop}. */
+    public Future<?> start() {
+        return start(List.of());
+    }
+
+    /** @param last further components, which start last and stop first */
+    Future<?> start(List<Component> last) {
+        return lifecycle.start(
+                Stream.concat(components().stream(), last.stream()).toList());
+    }
+
+    /** Hands the node's leaderships to other nodes, and then stops all components. Never fails. */
+    public Future<Void> stop() {
+        return metadata.leave().compose(left -> lifecycle.stop());
+    }
+
+    /** Completes with the reason if the node cannot go on, so that its process must stop. */
+    public Future<Throwable> broken() {
+        return broken.future();
+    }
+
+    /** Returns the handlers of Kafka's APIs, once they have started. */
+    public ApiRegistry apis() {
+        return Objects.requireNonNull(apis, "not started");
+    }
+
+    public MetadataView metadata() {
+        return metadata.view();
+    }
+
+    public Bus bus() {
+        return bus;
+    }
+
+    /** The metadata log and the shards open in parallel. The metadata log closes last. */
+    private Component storage() {
+        Component shards = Component.verticles("shards", vertx, this::startShards);
+        return new Component(
+                "storage",
+                () -> {
+                    metadata.reportLoad(bus);
+                    // This waits for both even if one fails, because neither can stop cleanly while it starts.
+                    return Future.join(metadata.start(), shards.start().get());
+                },
+                () -> shards.stop()
+                        .get()
+                        .compose(closed -> metadata.stoppedCleanly(vertx))
+                        .onFailure(failure -> LOG.warn("a log did not close cleanly", failure))
+                        .transform(closed -> metadata.stop()));
+    }
+
+    private Future<?> startShards(Consumer<String> deployed) {
+        NodeProperties properties = metadata.properties();
+        ShardRules rules = new ShardRules(
+                config.node().id(),
+                OpenFileShare.ofShard(config.node().shards()),
+                LogMemoryShare.ofShard(config.node().shards()),
+                config.storage().minFreeBytes(),
+                config.storage().retentionCheckMs(),
+                config.transactions().producerIdExpirationMs(),
+                config.cluster().replicaLagMaxMs(),
+                config.fetch().byRack());
+        ShardPorts shardPorts = new ShardPorts(
+                bus,
+                metadata.view(),
+                directories,
+                properties::layers,
+                metrics.logs(),
+                broken::tryComplete,
+                metadata::logLost,
+                metadata.controller(),
+                metadata.incarnationId(),
+                metadata::inTouch,
+                new MovePace(config.node().id()));
+        List<Future<?>> started = new ArrayList<>();
+        for (int shard = 0; shard < config.node().shards(); shard++) {
+            PartitionLogVerticle log = new PartitionLogVerticle(shard, rules, shardPorts);
+            logs.add(log);
+            started.add(vertx.deployVerticle(log, PartitionLogVerticle.options(shard))
+                    .onSuccess(deployed::accept));
+        }
+        return Future.join(started);
+    }
+
+    private Future<?> startReplication(Consumer<String> deployed) {
+        ReplicaPorts replicaPorts = new ReplicaPorts(
+                config.node().id(),
+                metadata.incarnationId(),
+                bus,
+                metadata.view(),
+                links.replicaTransport(vertx),
+                config.cluster().replicaLagMaxMs(),
+                config.storage().scrub().rules().maxBytesPerSecond(),
+                config.cluster().moveBytesPerSecond());
+        return vertx.deployVerticle(new ReplicaServerVerticle(replicaPorts), ReplicaServerVerticle.options())
+                .onSuccess(deployed::accept)
+                .compose(serving -> vertx.deployVerticle(new ReplicaFetcherVerticle(replicaPorts)))
+                .onSuccess(deployed::accept);
+    }
+
+    private Future<?> startGroups(Consumer<String> deployed) {
+        GroupConfig groups = config.groups();
+        MetadataView view = metadata.view();
+        GroupCoordinatorVerticle.Ports groupPorts = new GroupCoordinatorVerticle.Ports(
+                bus,
+                view,
+                metadata.properties()::layers,
+                config.node().id(),
+                journal -> new GroupMachine(
+                        groups.rules(),
+                        journal,
+                        List.of(
+                                (table, classic) -> new ConsumerKind(groups.consumer(), table, classic, view::image),
+                                (table, classic) -> new StreamsKind(groups.streams(), table, view::image),
+                                (table, classic) -> new ShareKind(groups.share().rules(), table, view::image))));
+        List<Future<?>> started = new ArrayList<>();
+        for (int shard = 0; shard < config.node().shards(); shard++) {
+            started.add(vertx.deployVerticle(new GroupCoordinatorVerticle(shard, groupPorts))
+                    .onSuccess(deployed::accept));
+        }
+        return Future.all(started);
+    }
+
+    private TransactionCoordinatorVerticle transactions() {
+        TransactionRules rules =
+                new TransactionRules(config.transactions().transactionalIdExpirationMs(), TRANSACTION_EXPIRY_CHECK_MS);
+        MetadataView view = metadata.view();
+        int nodeId = config.node().id();
+        TransactionCoordinatorVerticle.Ports transactionPorts = new TransactionCoordinatorVerticle.Ports(
+                bus,
+                view,
+                metadata.properties()::layers,
+                nodeId,
+                nodes,
+                new GroupCoordinators(bus, view, nodeId),
+                rules);
+        return new TransactionCoordinatorVerticle(
+                transactionPorts,
+                logs.stream().map(PartitionLogVerticle::context).toList(),
+                backup.markers());
+    }
+
+    private CleanerVerticle cleaner() {
+        return new CleanerVerticle(
+                bus,
+                directories.disk(),
+                () -> live.get().storage().cleaner().rules(),
+                new SyncPriority(metrics.logs()));
+    }
+
+    private ScrubVerticle scrub() {
+        return new ScrubVerticle(
+                bus, directories.disk(), config.storage().scrub().rules(), new SyncPriority(metrics.logs()));
+    }
+
+    private Future<?> startRegistry() {
+        schemas.start();
+        return Future.succeededFuture();
+    }
+
+    private Future<?> startApis() {
+        ApiRegistry created =
+                BrokerApis.of(vertx, config, bus, metadata, live, nodes, gatekeeper, audit, metrics, schemas, backup);
+        apis = created;
+        return vertx.deployVerticle(new ApiCallVerticle(bus, created));
+    }
+}
