@@ -285,7 +285,7 @@ class LinkReplicaTransportTest {
     void anUnknownNodeIsNotWaitedFor() throws Exception {
         Node lost = new Node(leaderPort, Optional.empty());
         assertThatThrownBy(() -> done(lost.fetch(10 * PATIENCE_MS)))
-                .hasMessageContaining("nobody knows where node 1 is");
+                .hasMessageContaining("the address of node 1 is unknown");
     }
 
     @Test

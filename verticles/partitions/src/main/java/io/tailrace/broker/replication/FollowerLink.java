@@ -2,10 +2,10 @@
 package io.tailrace.broker.replication;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -39,10 +39,10 @@ final class FollowerLink implements ReplicaLink.Owner {
     private int followerId = NOBODY;
     private boolean ended;
 
-    FollowerLink(NetSocket socket, Server server, Keeper keeper) {
+    FollowerLink(ChannelHandlerContext stream, Server server, Keeper keeper) {
         this.server = server;
         this.keeper = keeper;
-        this.link = ReplicaLink.over(socket, this);
+        this.link = ReplicaLink.over(stream, this);
     }
 
     @Override

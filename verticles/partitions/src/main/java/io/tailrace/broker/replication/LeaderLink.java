@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
-import io.tailrace.broker.time.SteadyClock;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
 import io.tailrace.broker.net.FrameReads;
-import io.tailrace.broker.peer.PeerVerticle;
+import io.tailrace.broker.time.SteadyClock;
 import io.tailrace.cluster.bus.ReplicaMessage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,7 +41,7 @@ final class LeaderLink {
     private static final int MIN_RESPONSE_BYTES = 64 << 10;
 
     private final Vertx vertx;
-    private final LinkReplicaTransport.Nodes nodes;
+    private final ReplicaStreams streams;
     private final int leaderId;
     private final List<ReplicaMessage> unsent = new ArrayList<>();
     private @Nullable Connection current;
@@ -60,9 +58,9 @@ final class LeaderLink {
     /** When the first byte of the response arrived, or -1. */
     private long firstByteMs = -1;
 
-    LeaderLink(Vertx vertx, LinkReplicaTransport.Nodes nodes, int leaderId) {
+    LeaderLink(Vertx vertx, ReplicaStreams streams, int leaderId) {
         this.vertx = vertx;
-        this.nodes = nodes;
+        this.streams = streams;
         this.leaderId = leaderId;
     }
 
@@ -132,17 +130,14 @@ final class LeaderLink {
         }
         dialling = true;
         FrameReads reads = new FrameReads(this::target);
-        nodes.addressOf(leaderId)
-                .map(to -> nodes.peers().open(to, PeerVerticle.REPLICA, reads, DIAL_TIMEOUT_MS))
-                .orElseGet(() -> Future.failedFuture("nobody knows where node " + leaderId + " is"))
-                .onComplete(done -> {
-                    dialling = false;
-                    if (done.succeeded()) {
-                        connected(done.result());
-                    } else {
-                        broken(done.cause());
-                    }
-                });
+        streams.connect(leaderId, reads, DIAL_TIMEOUT_MS).onComplete(done -> {
+            dialling = false;
+            if (done.succeeded()) {
+                connected(done.result());
+            } else {
+                broken(done.cause());
+            }
+        });
     }
 
     private @Nullable ByteBuf target() {
@@ -150,8 +145,8 @@ final class LeaderLink {
         return open == null ? null : open.link.target();
     }
 
-    private void connected(NetSocket socket) {
-        Connection made = new Connection(socket);
+    private void connected(ChannelHandlerContext stream) {
+        Connection made = new Connection(stream);
         current = made;
         unsent.forEach(made.link::send);
         unsent.clear();
@@ -162,8 +157,8 @@ final class LeaderLink {
 
         private final ReplicaLink link;
 
-        Connection(NetSocket socket) {
-            link = ReplicaLink.over(socket, this);
+        Connection(ChannelHandlerContext stream) {
+            link = ReplicaLink.over(stream, this);
         }
 
         @Override

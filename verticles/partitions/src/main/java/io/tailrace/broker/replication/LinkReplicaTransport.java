@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.RecvByteBufAllocator;
 import io.tailrace.broker.peer.PeerAddress;
 import io.tailrace.broker.peer.PeerVerticle;
 import io.tailrace.cluster.bus.ReplicaMessage;
@@ -9,6 +11,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import java.util.HashMap;
 import java.util.List;
@@ -29,27 +32,46 @@ import java.util.function.IntFunction;
  */
 public final class LinkReplicaTransport implements ReplicaTransport {
 
-    /** The other nodes. */
-    public record Nodes(PeerVerticle peers, IntFunction<Optional<PeerAddress>> addresses) {
+    /** Streams at the cluster port. */
+    public record Nodes(PeerVerticle peers, IntFunction<Optional<PeerAddress>> addresses) implements ReplicaStreams {
 
-        Optional<PeerAddress> addressOf(int nodeId) {
-            return addresses.apply(nodeId);
+        @Override
+        public Future<ChannelHandlerContext> connect(int nodeId, RecvByteBufAllocator reads, long timeoutMs) {
+            return addresses
+                    .apply(nodeId)
+                    .map(to -> peers.open(to, PeerVerticle.REPLICA, reads, timeoutMs)
+                            .map(Nodes::lastHandler))
+                    .orElseGet(() -> Future.failedFuture("the address of node " + nodeId + " is unknown"));
+        }
+
+        @Override
+        public void accept(Consumer<ChannelHandlerContext> acceptor) {
+            peers.serveStreams(PeerVerticle.REPLICA, socket -> acceptor.accept(lastHandler(socket)));
+        }
+
+        @Override
+        public void stopAccepting() {
+            peers.endStreams(PeerVerticle.REPLICA);
+        }
+
+        private static ChannelHandlerContext lastHandler(NetSocket socket) {
+            return ((NetSocketInternal) socket).channelHandlerContext();
         }
     }
 
     private final Vertx vertx;
-    private final Nodes nodes;
+    private final ReplicaStreams streams;
     private final Map<Integer, LeaderLink> leaders = new HashMap<>();
     private final Followers followers = new Followers();
 
-    public LinkReplicaTransport(Vertx vertx, Nodes nodes) {
+    public LinkReplicaTransport(Vertx vertx, ReplicaStreams streams) {
         this.vertx = vertx;
-        this.nodes = nodes;
+        this.streams = streams;
     }
 
     @Override
     public Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs) {
-        return leaders.computeIfAbsent(leaderId, id -> new LeaderLink(vertx, nodes, id))
+        return leaders.computeIfAbsent(leaderId, id -> new LeaderLink(vertx, streams, id))
                 .fetch(request, timeoutMs);
     }
 
@@ -67,13 +89,13 @@ public final class LinkReplicaTransport implements ReplicaTransport {
             Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases) {
         FollowerLink.Server server = new FollowerLink.Server(vertx.getOrCreateContext(), fetches, releases);
-        nodes.peers().serveStreams(PeerVerticle.REPLICA, socket -> followers.add(socket, server));
+        streams.accept(stream -> followers.add(stream, server));
         return Future.succeededFuture(() -> end(server.context()));
     }
 
     /** @return completes on the context, which is left to what it had: the connections end on their event loops */
     private Future<?> end(Context context) {
-        nodes.peers().endStreams(PeerVerticle.REPLICA);
+        streams.stopAccepting();
         Promise<Void> ended = ((ContextInternal) context).promise();
         followers.end().onComplete(done -> ended.complete());
         return ended.future();
@@ -86,8 +108,8 @@ public final class LinkReplicaTransport implements ReplicaTransport {
         private final Map<Integer, FollowerLink> newest = new ConcurrentHashMap<>();
         private volatile boolean ended;
 
-        void add(NetSocket socket, FollowerLink.Server server) {
-            FollowerLink link = new FollowerLink(socket, server, this);
+        void add(ChannelHandlerContext stream, FollowerLink.Server server) {
+            FollowerLink link = new FollowerLink(stream, server, this);
             open.add(link);
             if (ended) {
                 link.close(); // it came while the others were closed

@@ -13,8 +13,6 @@ import io.tailrace.cluster.bus.ReplicaMessage;
 import io.tailrace.protocol.MalformedFrameException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.net.NetSocketInternal;
-import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -69,8 +67,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     }
 
     /** Takes the connection over, on its event loop. Neither side may send anything between the dial's answer and this call. */
-    static ReplicaLink over(NetSocket socket, Owner owner) {
-        ChannelHandlerContext last = ((NetSocketInternal) socket).channelHandlerContext();
+    static ReplicaLink over(ChannelHandlerContext last, Owner owner) {
         ChannelHandlerContext tls = last.pipeline().context(SslHandler.class);
         ReplicaLink link = new ReplicaLink(last, tls == null ? null : (SslHandler) tls.handler(), owner);
         last.pipeline().addBefore((tls == null ? last : tls).name(), "replica", link);
