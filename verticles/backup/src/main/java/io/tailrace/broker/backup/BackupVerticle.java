@@ -7,10 +7,8 @@ import io.tailrace.broker.backup.BackupCall.Confirmed;
 import io.tailrace.broker.backup.BackupCall.Declined;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.backup.store.ObjectStore;
-import io.tailrace.broker.bus.Receivers;
-import io.tailrace.broker.bus.RecordCodec;
 import io.tailrace.broker.bus.ShardSplit;
-import io.tailrace.broker.nodes.AwaitedNodes;
+import io.tailrace.broker.nodes.NodeChannel;
 import io.tailrace.broker.transaction.TransactionCoordinators;
 import io.tailrace.cluster.bus.Addresses;
 import io.tailrace.cluster.bus.Isolation;
@@ -20,8 +18,6 @@ import io.tailrace.cluster.transaction.TransactionRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
-import io.vertx.core.eventbus.DeliveryOptions;
-import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
 import java.io.IOException;
@@ -53,7 +49,6 @@ public final class BackupVerticle extends VerticleBase {
 
     private final BackupRules rules;
     private final BackupPorts ports;
-    private final AwaitedNodes awaited;
     private final Deadlines deadlines = new Deadlines();
     private final SecureRandom random = new SecureRandom();
     private final ShardLogs logs;
@@ -66,12 +61,12 @@ public final class BackupVerticle extends VerticleBase {
     private final BackupStatus status;
     private volatile boolean stopped;
     private volatile @Nullable FolderKeeper folders;
+    private volatile @Nullable NodeChannel<BackupCall, BackupCall> channel;
     private Runnable closing = () -> {};
 
     public BackupVerticle(BackupRules rules, BackupPorts ports) {
         this.rules = rules;
         this.ports = ports;
-        this.awaited = new AwaitedNodes(ports.metadata());
         this.logs = new ShardLogs(ports.bus());
         this.status = new BackupStatus(rules, ports.metadata());
     }
@@ -88,7 +83,7 @@ public final class BackupVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        vertx.eventBus().registerCodec(new RecordCodec<>(BackupCall.class, CODEC));
+        channel = NodeChannel.withCodec(vertx, ports.metadata(), Addresses::backup, BackupCall.class, CODEC);
         return vertx.executeBlocking(() -> rules.address().open(vertx, rules.timeoutMs(), ports.spool()))
                 .compose(this::start);
     }
@@ -108,11 +103,9 @@ public final class BackupVerticle extends VerticleBase {
             loop.stop();
             store.close();
         };
-        return vertx.eventBus()
-                .<BackupCall>consumer(
-                        Addresses.backup(ports.nodeId()), Receivers.thatAnswer(message -> answer(message.body())
-                                .otherwise(failure -> new Declined(Deadlines.reason(failure)))
-                                .onSuccess(response -> message.reply(response, options()))))
+        return requireNonNull(channel)
+                .serve(ports.nodeId(), call -> answer(call)
+                        .otherwise(failure -> new Declined(Deadlines.reason(failure))))
                 .completion()
                 .onSuccess(listening -> {
                     loop.start();
@@ -271,13 +264,6 @@ public final class BackupVerticle extends VerticleBase {
         if (stopped) {
             return Future.failedFuture("this node stops");
         }
-        Future<BackupCall> response = vertx.eventBus()
-                .<BackupCall>request(Addresses.backup(node), call, options().setSendTimeout(timeoutMs))
-                .map(Message::body);
-        return awaited.await(node, response, Promise.promise());
-    }
-
-    private static DeliveryOptions options() {
-        return new DeliveryOptions().setCodecName(CODEC);
+        return requireNonNull(channel).ask(node, call, timeoutMs);
     }
 }
