@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.schemas;
 
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
 import io.tailrace.schemas.registry.RegistryError;
 import io.tailrace.schemas.registry.RegistryException;
 import io.tailrace.schemas.registry.RegistryRecord;
@@ -19,7 +22,7 @@ final class CatchUps {
     /** Until the topic is loaded, a request has nothing to fall back on. */
     private static final long LOAD_PATIENCE_MS = 10_000;
 
-    private static final long RETRY_MS = 50;
+    private static final Backoff BACKOFF = Backoff.fixed(50);
 
     /** For so long after a failed round, reads do not wait for the same leader again. */
     private static final long OUTAGE_NS = TimeUnit.SECONDS.toNanos(30);
@@ -66,7 +69,7 @@ final class CatchUps {
         }
         int leaderEpoch = ports.leaderEpoch();
         long patienceMs = tail.isLoaded() ? PATIENCE_MS : LOAD_PATIENCE_MS;
-        endOffset(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs))
+        endOffset(Deadline.after(patienceMs))
                 .timeout(patienceMs, TimeUnit.MILLISECONDS)
                 .recover(failure -> Future.failedFuture(RegistryError.NO_LEADER.because(
                         "The leader of " + RegistryRecord.TOPIC + " is unreachable; retry in a moment")))
@@ -78,15 +81,15 @@ final class CatchUps {
                 });
     }
 
-    private Future<Long> endOffset(long deadlineNs) {
-        return ports.offset(tail.partition(), ListOffsetsRequest.LATEST_TIMESTAMP)
-                .compose(found -> {
-                    if (found.error() == Errors.NONE) {
-                        return Future.succeededFuture(found.offset());
-                    }
-                    return System.nanoTime() - deadlineNs > 0
-                            ? Future.failedFuture(found.error().name())
-                            : ports.vertx().timer(RETRY_MS).compose(due -> endOffset(deadlineNs));
-                });
+    private Future<Long> endOffset(Deadline deadline) {
+        return Retry.until(
+                        ports.vertx(),
+                        deadline,
+                        BACKOFF,
+                        found -> found.succeeded() && found.result().error() != Errors.NONE,
+                        retries -> ports.offset(tail.partition(), ListOffsetsRequest.LATEST_TIMESTAMP))
+                .compose(found -> found.error() == Errors.NONE
+                        ? Future.succeededFuture(found.offset())
+                        : Future.failedFuture(found.error().name()));
     }
 }

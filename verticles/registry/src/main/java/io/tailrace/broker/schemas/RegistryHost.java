@@ -9,7 +9,6 @@ import io.tailrace.schemas.registry.RegistryRecord;
 import io.tailrace.schemas.registry.RegistryRequest;
 import io.tailrace.schemas.registry.RegistryResponse;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.util.Optional;
 import org.apache.kafka.common.config.TopicConfig;
@@ -28,7 +27,7 @@ final class RegistryHost {
     private final RegistryWorkers workers;
     private final LeaderCalls leader;
     private volatile @Nullable Following following;
-    private @Nullable MessageConsumer<Buffer> consumer;
+    private @Nullable MessageConsumer<?> consumer;
     private boolean isStopped;
 
     RegistryHost(RegistryPorts ports, RegistryWorkers workers) {
@@ -44,7 +43,6 @@ final class RegistryHost {
 
     void onTopicChanged() {
         current();
-        leader.onTopicChanged();
     }
 
     /** See {@link CatchUps#catchUp}. */
