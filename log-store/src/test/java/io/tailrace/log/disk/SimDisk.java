@@ -108,9 +108,7 @@ public final class SimDisk implements Disk {
 
     /** Flips a bit of what is on the platter. */
     public void flipBit(Path path, long bit) {
-        SimFile file = file(path);
-        file.bytes[(int) (bit / 8)] ^= (byte) (1 << (bit % 8));
-        file.sync();
+        file(path).flipBit(bit);
     }
 
     /** What the disk holds when the power is back. */

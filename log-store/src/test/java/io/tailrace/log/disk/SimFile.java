@@ -19,10 +19,16 @@ final class SimFile {
     private int durableSize;
     private BitSet dirty = new BitSet();
 
+    /** The range that the next sync copies, so that it costs no more than the writes before it. */
+    private int changedFrom = Integer.MAX_VALUE;
+
+    private int changedTo;
+
     void write(int position, byte[] source, int length) {
         ensure(position + length);
         System.arraycopy(source, 0, bytes, position, length);
         size = Math.max(size, position + length);
+        changed(position, position + length);
         if (length > 0) {
             dirty.set(position / BLOCK_BYTES, (position + length - 1) / BLOCK_BYTES + 1);
         }
@@ -31,13 +37,32 @@ final class SimFile {
     void truncate(int newSize) {
         if (newSize < size) {
             Arrays.fill(bytes, newSize, size, (byte) 0);
+            changed(newSize, size);
             dirty.set(newSize / BLOCK_BYTES, (size - 1) / BLOCK_BYTES + 1);
             size = newSize;
         }
     }
 
+    void flipBit(long bit) {
+        int position = (int) (bit / 8);
+        bytes[position] ^= (byte) (1 << (bit % 8));
+        changed(position, position + 1);
+        sync();
+    }
+
+    private void changed(int from, int to) {
+        changedFrom = Math.min(changedFrom, from);
+        changedTo = Math.max(changedTo, to);
+    }
+
     void sync() {
-        durable = Arrays.copyOf(bytes, size);
+        if (durable.length < bytes.length) {
+            durable = bytes.clone();
+        } else if (changedFrom < changedTo) {
+            System.arraycopy(bytes, changedFrom, durable, changedFrom, changedTo - changedFrom);
+        }
+        changedFrom = Integer.MAX_VALUE;
+        changedTo = 0;
         durableSize = size;
         dirty = new BitSet();
     }

@@ -6,10 +6,10 @@ package io.tailrace.broker.chaos;
  *
  * @param detail which partition, offsets and values, for a person to look for in the history
  */
-record Anomaly(Kind kind, String detail) {
+public record Anomaly(Kind kind, String detail) {
 
     /** All but the last are forbidden. */
-    enum Kind {
+    public enum Kind {
         /** Acknowledged, and not in the log at the end, which has something after it. */
         LOST_WRITE,
         /** Acknowledged, and not in the log at the end, which has nothing after it. */
@@ -43,7 +43,7 @@ record Anomaly(Kind kind, String detail) {
         /** A commit with an unknown outcome took effect after a later one: Kafka does not forbid it. */
         LATE_COMMIT;
 
-        boolean forbidden() {
+        public boolean forbidden() {
             return this != LATE_COMMIT;
         }
     }

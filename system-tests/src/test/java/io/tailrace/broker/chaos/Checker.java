@@ -29,7 +29,7 @@ import org.apache.kafka.common.TopicPartition;
  * <p>What is <em>known</em> of a partition is a map from offset to the values that acknowledgements and polls showed there.
  * Offsets may have holes (control batches take some), so only known offsets are ever missed.
  */
-final class Checker {
+public final class Checker {
 
     /** Of one partition. */
     private static final class Partition {
@@ -64,7 +64,7 @@ final class Checker {
     }
 
     /** @param history in the order in which operations ended */
-    static List<Anomaly> check(List<Operation> history) {
+    public static List<Anomaly> check(List<Operation> history) {
         Checker checker = new Checker(history);
         checker.gather();
         checker.partitions.forEach((name, it) -> {

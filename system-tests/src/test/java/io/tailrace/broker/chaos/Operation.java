@@ -5,7 +5,7 @@ import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 
 /** One thing that a client did. Times are milliseconds since the run began, of one clock for all clients. */
-sealed interface Operation {
+public sealed interface Operation {
 
     /** What the client knows of how it ended. */
     enum Outcome {
