@@ -35,6 +35,35 @@ test('the broker tests JSON, and the page what it decodes', () => {
   assert.match(fits(record(protobuf(0x45), { truncated: { value: 100_000 } })), /too long/);
 });
 
+test('the page compares times as the broker does', () => {
+  const schema = '{"type":"record","name":"Event","fields":[{"name":"at","type":"string"}]}';
+  for (const [value, operand, expected] of [
+    ['2026-01-01T12:00:00.500Z', '2026-01-01T12:00:00Z', '>'],
+    ['2026-01-01T12:00:00.500Z', '2026-01-01T12:00:00.500000001Z', '<'],
+    ['2026-01-01T12:00:00Z', '2026-01-01T12:00:00.000Z', '='],
+    ['2026-01-01T12:00:00Z', '2026-01-01T14:00+02:00', '='],
+    ['2026-01-01T23:30:00Z', '2026-01-02T00:00:00+01:00', '>'],
+    ['1999-12-31T23:00:00-01:00', '2000-01-01T00:00:00Z', '='],
+    ['+10000-01-01T00:00:00Z', '9999-12-31T23:59:59Z', '>'],
+    ['-0002-01-01T00:00:00Z', '-0001-01-01T00:00:00Z', '<'],
+    ['12:00', '12:00:00.000', '='],
+    // A time without an offset is in the zone of the other one.
+    ['2026-01-01T12:00:00+02:00', '2026-01-01T11:00:00', '>'],
+    // All other texts compare as strings.
+    ['2026-01-01T12:00:00Z', '2026-01-01', '>'],
+    ['1970-01-01T12:00:00', '12:00:00', '>'],
+    ['2026-02-30T12:00:00.500Z', '2026-02-30T12:00:00Z', '<'],
+    ['2026-13-01T12:00:00.500Z', '2026-13-01T12:00:00Z', '<'],
+    ['12:00+19:00', '11:00Z', '>'],
+    ['25:00', '25:00:00', '<'],
+    ['urn:a', 'urn:a', '='],
+  ]) {
+    const avro = record(new Uint8Array([value.length << 1, ...Buffer.from(value)]));
+    const holds = (sign) => divide(parse(`json.at${sign}${operand}`), { key: 'auto', value: 'avro', schema }).test(avro);
+    assert.deepEqual(['<', '=', '>'].filter(holds), [expected], `${value} ${expected} ${operand}`);
+  }
+});
+
 test('fields of Avro are found by its schema, and one that does not fit is named', () => {
   const avro = new Uint8Array([0, 0, 0, 0, 7, 0x54, 0x04, 0x02, 0x61, 0x02, 0x62, 0x00]);
   const finds = (written, schema = ORDER) => {

@@ -58,6 +58,24 @@ test('Avro is read by a given schema, with and without what registries put befor
   assert.match(read(bytes(ORDER, 9), 'avro', SCHEMA).problem, /longer than the schema/);
 });
 
+test('a registered Avro schema of bytes has no length, as at the broker', () => {
+  const framed = (...payload) => bytes(0, 0, 0, 0, 7, ...payload);
+  for (const schema of ['"bytes"', '{"type":"bytes"}']) {
+    assert.equal(read(framed(text('abc')), 'avro', schema).text, '"0x616263"');
+    assert.equal(read(framed(0x06, text('abc')), 'avro', schema).text, '"0x06616263"');
+    assert.equal(read(framed(), 'avro', schema).text, '"0x"');
+    assert.equal(read(bytes(0x06, text('abc')), 'avro', schema).text, '"0x616263"', 'plain Avro has the length');
+  }
+  assert.equal(read(framed(0x04, 0xd2), 'avro', '{"type":"bytes","logicalType":"decimal","scale":2}').text, '"12.34"');
+  const field = '{"type":"record","name":"Old","fields":[{"name":"value","type":"bytes"}]}';
+  assert.equal(read(framed(0x06, text('abc')), 'avro', field).text, '{"value":"0x616263"}');
+});
+
+test('an Avro timestamp keeps its microseconds', () => {
+  const at = (zigzag) => read(bytes(zigzag), 'avro', '{"type":"long","logicalType":"timestamp-micros"}').text;
+  assert.deepEqual([at(0), at(2), at(1)], ['"1970-01-01T00:00:00.000Z"', '"1970-01-01T00:00:00.000001Z"', '"1969-12-31T23:59:59.999999Z"']);
+});
+
 test('an Avro file brings its schema, also compressed', async () => {
   const string = (it) => [it.length << 1 & 0x7f | (it.length > 63 ? 0x80 : 0), ...(it.length > 63 ? [it.length >> 6] : []), ...it];
   const file = (codec, data) => bytes(text('Obj\x01'), 0x04, string(text('avro.schema')), string(text(SCHEMA)), string(text('avro.codec')), string(text(codec)), 0, Array(16).fill(7), 0x02, data.length << 1, data, Array(16).fill(7));

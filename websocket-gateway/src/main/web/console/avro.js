@@ -64,7 +64,10 @@ let last = {};
 export function avro(bytes, schema) {
   if (last.text !== schema) last = { text: schema, parsed: JSON.parse(schema) };
   const { parsed } = last;
-  const marked = bytes[0] === 0xc3 && bytes[1] === 0x01 ? 10 : bytes[0] === 0 && bytes.length > 5 ? 5 : 0;
+  const hasId = bytes[0] === 0 && bytes.length >= 5;
+  // Confluent's serializers write no length if the whole schema is "bytes".
+  if (hasId && (parsed?.type ?? parsed) === 'bytes') return decimal(parsed, bytes.subarray(5));
+  const marked = bytes[0] === 0xc3 && bytes[1] === 0x01 ? 10 : hasId && bytes.length > 5 ? 5 : 0;
   for (const from of marked ? [marked, 0] : [0]) {
     try {
       const reader = new Reader(bytes.subarray(from));
@@ -124,10 +127,12 @@ function long(reader) {
 }
 
 function logical(type, value) {
-  const ms = { 'timestamp-millis': () => value, 'timestamp-micros': () => value / 1000n, date: () => value * 86_400_000n }[type]?.();
+  const micros = type === 'timestamp-micros' ? ((value % 1000n) + 1000n) % 1000n : 0n;
+  const ms = { 'timestamp-millis': () => value, 'timestamp-micros': () => (value - micros) / 1000n, date: () => value * 86_400_000n }[type]?.();
   if (ms === undefined || ms > 8_640_000_000_000_000n || ms < -8_640_000_000_000_000n) return value;
   const text = new Date(Number(ms)).toISOString();
-  return type === 'date' ? text.slice(0, -14) : text;
+  if (type === 'date') return text.slice(0, -14);
+  return micros === 0n ? text : `${text.slice(0, -1)}${String(micros).padStart(3, '0')}Z`;
 }
 
 function decimal({ logicalType, scale = 0 }, bytes) {

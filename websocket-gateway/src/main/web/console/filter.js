@@ -156,7 +156,7 @@ export function fieldOf(text, path) {
   return all.length > 0 ? all.join(', ') : undefined;
 }
 
-/** The same tests as those of the broker: numbers compare with numbers, and texts with texts. */
+/** The same tests as those of the broker: numbers compare with numbers, times with times, and texts with texts. */
 function fieldsFit(tests, text) {
   const value = parsed(text, /\d{16}/.test(text));
   return Object.entries(tests).every(([path, comparisons]) => {
@@ -180,7 +180,31 @@ function compare(one, other) {
     return x < y ? -1 : x > y ? 1 : 0;
   }
   if (one === other) return 0;
-  return typeof one === 'string' && typeof other === 'string' ? (one < other ? -1 : 1) : NaN;
+  return typeof one === 'string' && typeof other === 'string' ? compareTimes(one, other) ?? (one < other ? -1 : 1) : NaN;
+}
+
+const TIME = new RegExp(String.raw`^(?:(?<year>\d{4}|\+\d{5,9}|-(?!0+-)\d{4,9})-(?<month>\d\d)-(?<day>\d\d)T)?`
+  + String.raw`(?<hour>[01]\d|2[0-3]):(?<minute>[0-5]\d)(?::(?<second>[0-5]\d)(?:\.(?<fraction>\d{1,9}))?)?(?<offset>Z|[-+]\d\d:\d\d)?$`);
+const SECONDS_IN_400_YEARS = 146_097n * 86_400n;
+
+/** Compares ISO 8601 texts as the broker's TimeOrder does. Returns undefined unless both are timestamps, or both times of day. */
+function compareTimes(one, other) {
+  const [a, b] = [one, other].map((it) => TIME.exec(it)?.groups);
+  if (!a || !b || !a.year !== !b.year) return undefined;
+  // A time without an offset is in the zone of the other one.
+  const [x, y] = [a, b].map((it) => epochNanos(it, a.offset && b.offset ? it.offset : 'Z'));
+  return x === undefined || y === undefined ? undefined : Number(x - y);
+}
+
+/** Returns undefined for a day or an offset that does not exist. */
+function epochNanos({ year = '1970', month = '01', day = '01', hour, minute, second = '00', fraction = '' }, offset) {
+  if (!/^(Z|.(0\d|1[0-7]):[0-5]\d|.18:00)$/.test(offset)) return undefined;
+  // The calendar repeats every 400 years, and Date lacks the range for all years.
+  const cycles = Math.floor((year - 2000) / 400);
+  const date = `${year - 400 * cycles}-${month}-${day}`;
+  if (!new Date(date).toJSON()?.startsWith(date)) return undefined;
+  const seconds = BigInt(Date.parse(`${date}T${hour}:${minute}:${second}${offset}`) / 1000) + BigInt(cycles) * SECONDS_IN_400_YEARS;
+  return seconds * 1_000_000_000n + BigInt(fraction.padEnd(9, '0'));
 }
 
 /** The paths of all fields in a JSON text, with "*" for the elements of lists, and a value for each. */
