@@ -23,7 +23,8 @@ import java.util.Set;
  * @param listener the address to bind for other nodes; empty for a standalone node
  * @param advertised the address that other nodes connect to
  * @param bootstrap the cluster addresses of the known nodes; a name may resolve to several
- * @param beginNodes the number of nodes that form a new cluster; 0 for the number of {@code bootstrap} entries
+ * @param beginNodes the number of nodes that form a new cluster; 0 for the number of {@code bootstrap} entries, -1 if
+ *     this node never forms one
  * @param secret the secret that all nodes share; empty only for a standalone node
  * @param tls whether traffic between nodes is encrypted
  * @param certificates a certificate to present instead of the generated one, and further certificates to trust
@@ -78,11 +79,11 @@ public record ClusterConfig(
     static final Key<Integer> BEGIN_NODES = Key.integer(
             "cluster.begin.nodes",
             0,
-            0,
+            -1,
             "nodes",
             "Number of nodes that begin a cluster; all of them must run and have no data. They are the first entries of"
                     + " controller.quorum.bootstrap.servers or, if that is one name, the nodes with ids up to this number. 0 means"
-                    + " all entries. Use the same value on all nodes.");
+                    + " all entries. Set -1 when the cluster runs, and no loss of disks can begin another. Use the same value on all nodes.");
     static final Key<Optional<String>> SECRET = Key.password(
             "cluster.secret",
             "any text, 16 characters or more",

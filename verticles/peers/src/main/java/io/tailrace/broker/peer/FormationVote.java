@@ -75,6 +75,9 @@ final class FormationVote {
 
     /** Returns true if this node, which has no data, consents that the candidate begins the cluster. */
     boolean consent(int candidate, long nowMs) {
+        if (founders.equals(Founders.NONE)) {
+            return false;
+        }
         if (begun) {
             return false; // a slow disk may take longer to store the cluster id than a consent binds
         }
@@ -101,6 +104,9 @@ final class FormationVote {
         }
         if (!clusters.isEmpty()) {
             return new Verdict.Join(clusters.iterator().next());
+        }
+        if (founders.equals(Founders.NONE)) {
+            return await("no cluster responds, and cluster.begin.nodes=-1 forbids beginning one");
         }
         if (!founders.includes(nodeId)) {
             return await("no cluster responds, and only the node ids up to cluster.begin.nodes=" + founders.maxId()

@@ -21,11 +21,17 @@ import java.util.stream.IntStream;
  */
 record Founders(List<PeerAddress> addresses, int minNodes, int maxId) {
 
+    /** The founders of a cluster that has begun, and must never begin again. */
+    static final Founders NONE = new Founders(List.of(), Integer.MAX_VALUE, -1);
+
     /**
      * @param listed {@code controller.quorum.bootstrap.servers}; it may lack {@code self}, or have it under another name
-     * @param beginNodes {@code cluster.begin.nodes}; 0 for all that are listed
+     * @param beginNodes {@code cluster.begin.nodes}; 0 for all that are listed, -1 for none
      */
     static Founders of(List<PeerAddress> listed, PeerAddress self, int beginNodes) {
+        if (beginNodes < 0) {
+            return NONE;
+        }
         Set<PeerAddress> withSelf = new HashSet<>(listed);
         withSelf.add(self);
         if (beginNodes == 0) {
@@ -43,6 +49,9 @@ record Founders(List<PeerAddress> addresses, int minNodes, int maxId) {
      * restored these nodes, and a node that was not restored must not be needed, as it would begin an empty cluster.
      */
     Founders anyMajority() {
+        if (equals(NONE)) {
+            return this; // the size of a majority is unknown
+        }
         return new Founders(List.of(), Math.max(addresses.size(), minNodes) / 2 + 1, Integer.MAX_VALUE);
     }
 

@@ -33,7 +33,14 @@ class FormationSimulationTest {
         LIST,
         /** One name, and {@code cluster.begin.nodes} counts all nodes, as the Helm chart has it. */
         NAME,
-        /** One name, and nodes beyond {@code cluster.begin.nodes}. No setting tells the founders of their disks. */
+        /** One name. When a cluster has begun, nodes are added, and {@code cluster.begin.nodes} is raised to count them. */
+        GROWN,
+        /** One name. When a cluster has begun, nodes are added, and {@code cluster.begin.nodes} becomes -1. */
+        CLOSED,
+        /**
+         * One name, and nodes beyond {@code cluster.begin.nodes}. Founders that lose all their disks while the others are away
+         * see exactly what they saw at the first start, so only the founders' disks prevent a second cluster.
+         */
         NAME_WITH_FURTHER_NODES
     }
 
@@ -47,7 +54,9 @@ class FormationSimulationTest {
             simulation.runWithoutFaults();
             begunAgain += simulation.clusters > 1 ? 1 : 0;
         }
-        assertThat(begunAgain).as("runs that lost every disk and began again").isBetween(1, SEEDS - 1);
+        assertThat(begunAgain)
+                .as("runs that lost every disk and began again")
+                .isBetween(discovery == Discovery.CLOSED ? 0 : 1, discovery == Discovery.CLOSED ? 0 : SEEDS - 1);
     }
 
     private static final class Node {
@@ -90,7 +99,9 @@ class FormationSimulationTest {
             this.seed = seed;
             this.random = new Random(seed * 7_919L);
             this.founders = 1 + random.nextInt(5);
-            int size = discovery == Discovery.NAME_WITH_FURTHER_NODES ? founders + 1 + random.nextInt(4) : founders;
+            int size = discovery == Discovery.LIST || discovery == Discovery.NAME
+                    ? founders
+                    : founders + 1 + random.nextInt(4);
             this.nodes = IntStream.rangeClosed(1, size)
                     .mapToObj(it -> new Node(discovery == Discovery.LIST ? 100 * it + random.nextInt(100) : it))
                     .toList();
@@ -114,24 +125,35 @@ class FormationSimulationTest {
 
         /** All nodes run, and must end up in a cluster. */
         void runWithoutFaults() {
-            nodes.stream().filter(it -> it.vote == null).forEach(this::start);
             for (int step = 0; step < STEPS && nodes.stream().anyMatch(it -> it.stored.isEmpty()); step++) {
                 nowMs += 100;
                 for (Node node : nodes) {
                     if (node.vote != null) {
                         step(node, node.vote, false);
+                    } else {
+                        start(node);
                     }
                 }
             }
-            if (discovery != Discovery.NAME_WITH_FURTHER_NODES) {
+            boolean isLostForGood = discovery == Discovery.CLOSED
+                    && clusters > 0
+                    && nodes.stream().allMatch(it -> it.stored.isEmpty());
+            if (discovery != Discovery.NAME_WITH_FURTHER_NODES && !isLostForGood) {
                 assertThat(nodes).as("seed %d", seed).allMatch(it -> it.stored.equals("cluster " + clusters));
             }
         }
 
+        /** A node reads its configuration only when it starts. */
         void start(Node node) {
+            boolean isAddedLater = discovery == Discovery.GROWN || discovery == Discovery.CLOSED;
+            if (isAddedLater && clusters == 0 && node.id > founders) {
+                return;
+            }
+            int beginNodes =
+                    !isAddedLater || clusters == 0 ? founders : discovery == Discovery.GROWN ? nodes.size() : -1;
             Founders configured = discovery == Discovery.LIST
                     ? Founders.of(nodes.stream().map(it -> it.address).toList(), node.address, 0)
-                    : Founders.of(NAME, node.address, founders);
+                    : Founders.of(NAME, node.address, beginNodes);
             node.vote = new FormationVote(node.id, configured);
             node.known = node.stored;
             node.begins = false;
@@ -179,7 +201,7 @@ class FormationSimulationTest {
         }
 
         void begin(Node node) {
-            assertThat(nodes.subList(0, founders))
+            assertThat(discovery == Discovery.NAME_WITH_FURTHER_NODES ? nodes.subList(0, founders) : nodes)
                     .as("seed %d: node %d begins a cluster", seed, node.id)
                     .allMatch(it -> it.stored.isEmpty());
             node.begins = false;

@@ -62,6 +62,18 @@ class FormationVoteTest {
     }
 
     @Test
+    void aNodeThatMustNotBeginNeitherBeginsNorConsentsButJoins() {
+        FormationVote vote = new FormationVote(2, Founders.of(THREE, address(2), -1));
+        vote.restored();
+
+        assertWaits(verdict(1, THREE, -1, 2, 3), "cluster.begin.nodes=-1");
+        assertWaits(verdict(vote, List.of(blank(3, true)), true, 0, 0), "cluster.begin.nodes=-1");
+        assertThat(vote.consent(1, 0)).isFalse();
+        assertThat(verdict(vote, List.of(new Response(3, "a", false)), false, 0, 0))
+                .isEqualTo(new Verdict.Join("a"));
+    }
+
+    @Test
     void aNodeAloneBeginsAtOnce() {
         assertThat(verdict(1, List.of(), 0)).isEqualTo(new Verdict.Begin());
     }
