@@ -39,10 +39,13 @@ public final class HazelcastMembership {
     /** If the oldest member hangs, a joining node must wait until the others have removed it. */
     private static final int JOIN_S = 60;
 
-    /** Each time, members wake six threads of each other. {@link ImpatientMembers} want it more often. */
+    /** Each heartbeat wakes six threads of the receiving member. */
     private static final int HEARTBEAT_S = 5;
 
     private static final String NODE = "tailrace.node";
+
+    /** Earlier releases send a heartbeat every 2 s to members without this attribute. */
+    private static final String SLOW_HEARTBEATS = "tailrace.patient";
 
     private static final int NEVER_MS = Integer.MAX_VALUE;
 
@@ -57,7 +60,7 @@ public final class HazelcastMembership {
         config.setInstanceName("tailrace-" + membership.nodeId() + "-" + membership.port());
         config.getMemberAttributeConfig()
                 .setAttribute(NODE, Integer.toString(membership.nodeId()))
-                .setAttribute(ImpatientMembers.PATIENT, "true");
+                .setAttribute(SLOW_HEARTBEATS, "true");
         properties(membership, config);
         network(membership, config.getAdvancedNetworkConfig());
         config.getJetConfig().setEnabled(false);

@@ -2,7 +2,6 @@
 package io.tailrace.broker.peer;
 
 import com.hazelcast.core.HazelcastInstance;
-import io.tailrace.broker.membership.ImpatientMembers;
 import io.tailrace.broker.membership.UnusedTasks;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -104,7 +103,6 @@ final class MemberKeeper {
         HazelcastInstance instance = joining.apply(wakeUp::release);
         try {
             UnusedTasks.end(instance);
-            ImpatientMembers.serve(instance);
             HazelcastMember current = new HazelcastMember(instance, watcher);
             current.begin(vertx).await(PATIENCE_S, TimeUnit.SECONDS);
             member = current;
