@@ -109,10 +109,6 @@ public record LogConfig(
         public boolean usesLogAppendTime() {
             return timestampType == TimestampType.LOG_APPEND_TIME;
         }
-
-        public boolean limitsTimestamps() {
-            return timestampBeforeMaxMs != Long.MAX_VALUE || timestampAfterMaxMs != Long.MAX_VALUE;
-        }
     }
 
     /**
@@ -205,20 +201,8 @@ public record LogConfig(
                         c.getBoolean(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)));
     }
 
-    public LogConfig withSegments(SegmentConfig changed) {
-        return new LogConfig(changed, flush, retention, compaction, records, compression, replication);
-    }
-
     public LogConfig withFlush(FlushConfig changed) {
         return new LogConfig(segments, changed, retention, compaction, records, compression, replication);
-    }
-
-    public LogConfig withRetention(RetentionConfig changed) {
-        return new LogConfig(segments, flush, changed, compaction, records, compression, replication);
-    }
-
-    public LogConfig withCompaction(CompactionConfig changed) {
-        return new LogConfig(segments, flush, retention, changed, records, compression, replication);
     }
 
     public LogConfig withRecords(RecordConfig changed) {
@@ -227,9 +211,5 @@ public record LogConfig(
 
     public LogConfig withCompression(CompressionConfig changed) {
         return new LogConfig(segments, flush, retention, compaction, records, changed, replication);
-    }
-
-    public LogConfig withReplication(ReplicationConfig changed) {
-        return new LogConfig(segments, flush, retention, compaction, records, compression, changed);
     }
 }

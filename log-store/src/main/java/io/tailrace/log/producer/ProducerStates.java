@@ -255,18 +255,6 @@ public final class ProducerStates {
     }
 
     /**
-     * Returns the timestamp of the last write of the oldest ongoing transaction, or -1. It helps to find hanging
-     * transactions.
-     */
-    public long oldestTransactionTimestamp() {
-        if (ongoing.isEmpty()) {
-            return -1;
-        }
-        ProducerState producer = producers.get(ongoing.firstEntry().getValue().producerId());
-        return producer == null ? -1 : producer.lastTimestamp();
-    }
-
-    /**
      * Starts the verification of a transaction with its coordinator, before its first batch is appended (KIP-890).
      *
      * @return a guard for the append, which fails if another transaction intervened; {@link TransactionTerms#NO_GUARD}

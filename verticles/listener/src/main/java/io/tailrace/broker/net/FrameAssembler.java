@@ -114,11 +114,6 @@ public final class FrameAssembler {
         return length != NO_LENGTH || lengthBytes > 0;
     }
 
-    /** Whether there are bytes that {@link #next} has not looked at. */
-    boolean hasInput() {
-        return input != null;
-    }
-
     /** What the bytes that {@link #next} has not looked at keep in memory. */
     int inputBytes() {
         return input == null ? 0 : input.capacity();
