@@ -10,16 +10,16 @@ import io.netty.util.AttributeKey;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stops accepting connections while too many accepted ones wait for their event loop. They would fill the heap while the loops
- * are busy; in the system's queue ({@code socket.listen.backlog.size}) they cost nothing.
+ * Stops accepting connections while too many accepted ones wait for their event loop. They would fill the heap while
+ * the loops are busy, but cost nothing in the kernel's backlog ({@code socket.listen.backlog.size}).
  *
- * <p>Sits in the pipeline of a listening socket, and sees each connection when it has been accepted. Any thread.
+ * <p>This handler sits in the pipeline of a listening socket. Thread-safe.
  */
 @Sharable
 final class AcceptGate extends ChannelInboundHandlerAdapter {
 
-    /** A few for each turn of each loop. */
-    static final int MOST_PENDING = 64;
+    /** The maximum number of accepted connections that wait for an event loop. */
+    static final int MAX_PENDING = 64;
 
     private static final String NAME = "accept-gate";
     private static final AttributeKey<AcceptGate> PENDING = AttributeKey.valueOf(AcceptGate.class, "pending");
@@ -54,7 +54,7 @@ final class AcceptGate extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Takes no more connections at the socket that {@code connection} came from; those there are stay open. */
+    /** Closes the listening socket that accepted {@code connection}. Existing connections stay open. */
     static void shut(Channel connection) {
         if (connection.parent() != null) {
             ChannelFuture unused = connection.parent().close();
@@ -66,14 +66,14 @@ final class AcceptGate extends ChannelInboundHandlerAdapter {
         Channel connection = (Channel) accepted;
         connection.attr(PENDING).set(this);
         connection.closeFuture().addListener(closed -> settle(connection));
-        if (pending.incrementAndGet() >= MOST_PENDING) {
+        if (pending.incrementAndGet() >= MAX_PENDING) {
             listening.config().setAutoRead(false);
         }
         channel.fireChannelRead(accepted);
     }
 
     private void settled() {
-        if (pending.decrementAndGet() == MOST_PENDING / 2) {
+        if (pending.decrementAndGet() == MAX_PENDING / 2) {
             listening.eventLoop().execute(() -> {
                 if (listening.isOpen()) {
                     listening.config().setAutoRead(true);

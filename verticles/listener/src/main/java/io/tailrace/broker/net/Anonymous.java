@@ -10,7 +10,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 /** The authenticator of a listener that requires no login. */
 final class Anonymous implements ConnectionAuthenticator {
 
-    static final Anonymous EVERYBODY = new Anonymous();
+    static final Anonymous INSTANCE = new Anonymous();
 
     private Anonymous() {}
 

@@ -62,7 +62,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private @Nullable OpenConnection open;
 
-    /** A whole frame that there was no heap for; it is the next to be read. */
+    /** A complete frame that is waiting for heap. It is parsed next. */
     private @Nullable ByteBuf waiting;
 
     private final GracefulClose gracefulClose = new GracefulClose();
@@ -75,10 +75,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private boolean inTurn;
     private boolean inRead;
 
-    /** Nothing can be due until the client says something, but the end of its idle time. */
+    /** True while only the idle timeout can expire before the client sends again. */
     private boolean atRest;
 
-    /** What encoding has taken since the last response was throttled; the next one pays for it. */
+    /** The time spent encoding since the last throttle check. It is charged to the next request. */
     private long unpaidNanos;
 
     ClientConnection(
@@ -140,7 +140,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
-        // A reset, or a write after it: the client is gone, which is its right. Anything else is a bug, and costs this
+        // An IOException means that the client disconnected. Any other failure is a bug, and closes only this
         // connection.
         if (!(failure instanceof IOException)) {
             services.crashed(remote, failure);
@@ -148,12 +148,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         close(channel);
     }
 
-    /** Whether it need not be looked at as often as others. */
+    /** Returns true if the connection is idle, so that it can be checked less often. */
     boolean isAtRest() {
         return atRest;
     }
 
-    /** Looks at what only time changes: closes the connection if it has taken too long for anything, goes on where memory was short. */
+    /** Closes the connection if a timeout has expired, and resumes it if it was waiting for response memory. */
     void sweep(long nowMs) {
         OpenConnection here = open;
         if (here == null || closing) {
@@ -179,7 +179,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (verdict == ConnectionClock.Verdict.IDLE) {
             close(here.channel());
         } else if (verdict.isFinal(services.ports().memory())) {
-            breakOff(here, verdict.reason());
+            closeAsBroken(here, verdict.reason());
         }
     }
 
@@ -192,12 +192,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Requests that wait on purpose are to be answered now. */
+    /** Makes all long polls respond now. */
     void endLongPolls() {
         inFlight.forEach(request -> request.context().longPoll().end());
     }
 
-    /** The node stops: answers what is in hand or arrives until there is a moment with nothing to do, and closes then. */
+    /** Begins a graceful shutdown. The connection keeps serving requests until it is idle, and then closes. */
     void drain() {
         draining = true;
         if (open != null) {
@@ -243,17 +243,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             writeAnswered(here);
         }
         if (draining && isQuiet(here)) {
-            if (gracefulClose.mayHangUp()) {
+            if (gracefulClose.mayClose()) {
                 closing = true;
                 here.outlet().end();
                 return;
             }
-            listenOnce(here);
+            awaitSilence(here);
         }
         decideReading(here);
     }
 
-    private void listenOnce(OpenConnection here) {
+    private void awaitSilence(OpenConnection here) {
         int requests = gracefulClose.requestCount();
         ScheduledFuture<?> unused = here.channel()
                 .executor()
@@ -301,10 +301,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         try {
             return here.intake()
                     .next(
-                            dispatcher.leastBytes(here.state()),
+                            dispatcher.minFrameBytes(here.state()),
                             dispatcher.limits(here.state()).frameBytes());
         } catch (MalformedFrameException e) {
-            breakOff(here, e.reason());
+            closeAsBroken(here, e.reason());
             return null;
         }
     }
@@ -323,7 +323,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         } catch (MalformedFrameException e) {
             services.ports().memory().frames().release(frameBytes);
             frame.release();
-            breakOff(here, e.reason());
+            closeAsBroken(here, e.reason());
             return;
         }
         frame.release();
@@ -340,9 +340,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (draining) {
             request.context().longPoll().end();
         }
-        boolean sentAway = gracefulClose.onRequest(parsed, draining);
+        boolean isRejected = gracefulClose.onRequest(parsed, draining);
         Future<? extends ApiMessage> response =
-                sentAway ? GracefulClose.refusal() : dispatcher.handle(request, parsed, here.state());
+                isRejected ? GracefulClose.refusal() : dispatcher.handle(request, parsed, here.state());
         request.worked(System.nanoTime() - request.startedNanos());
         response.onComplete(
                 message -> onLoop(here, () -> finished(here, request, message)),
@@ -364,7 +364,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         ApiMessage response = ErrorResponses.response(parsed, failure);
         if (response == null) {
-            // A producer that wants no responses learns of trouble only so, and then asks for metadata.
+            // A producer with acks=0 only notices an error by the disconnect, and then refreshes its metadata.
             close(here.channel());
         }
         finished(here, request, response == null ? Responses.none() : response);
@@ -445,7 +445,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
                         .throttleMs(request.context(), request.head().api(), response, work));
     }
 
-    /** Does not read for so long. */
+    /** Pauses reading for the given time. */
     private void mute(OpenConnection here, long muteMs) {
         if (muteMs > 0 && gate.set(Reason.THROTTLED, true)) {
             ScheduledFuture<?> unused = here.channel()
@@ -482,12 +482,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         });
     }
 
-    private void breakOff(OpenConnection here, String reason) {
+    private void closeAsBroken(OpenConnection here, String reason) {
         services.broken(here.state(), reason);
         close(here.channel());
     }
 
-    /** Nothing is read or written from here on; {@link #end} follows when Netty says that the channel is gone. */
+    /** Stops reading and writing. {@link #end} runs when Netty reports the channel as inactive. */
     private void close(ChannelHandlerContext channel) {
         closing = true;
         ChannelFuture unused = channel.close();

@@ -7,18 +7,21 @@ import java.net.InetSocketAddress;
 @FunctionalInterface
 public interface ConnectionAdmission {
 
-    /** The connection is to be closed. */
+    /** The result for a connection that must be closed. */
     long REFUSED = -1;
 
-    /** How long a connection that has just come is not to be read, in milliseconds; {@link #REFUSED} if its turn is too far away. */
+    /**
+     * Returns how many milliseconds a new connection must wait before it is read, or {@link #REFUSED} if the wait would
+     * be too long.
+     */
     long waitMs(InetSocketAddress remote);
 
-    /** How many connections there may be now, where that can change while the node runs. */
+    /** Returns the current connection limits, which may change while the node runs. */
     default ConnectionRules rules(ConnectionRules atStart) {
         return atStart;
     }
 
-    /** Takes all at once. */
+    /** Returns an admission that accepts every connection at once. */
     static ConnectionAdmission open() {
         return remote -> 0;
     }

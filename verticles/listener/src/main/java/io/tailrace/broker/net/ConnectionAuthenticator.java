@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ConnectionAuthenticator {
 
-    /** Whether the principal is known. */
+    /** Returns true once the client has authenticated. */
     boolean authenticated();
 
-    /** {@link KafkaPrincipal#ANONYMOUS} until known. */
+    /** Returns the client's principal, or {@link KafkaPrincipal#ANONYMOUS} before authentication. */
     KafkaPrincipal principal();
 
-    /** Whether the login has ended: only another one is taken then (KIP-368). */
+    /** Returns true if the session has expired, so that only re-authentication is accepted (KIP-368). */
     default boolean hasExpired() {
         return false;
     }
 
     /**
-     * Whether the next frame has no header and no fields, but is the next token of SASL as it is: so it goes after SaslHandshake version 0,
-     * from clients older than KIP-152. It comes to {@link #handle} as a SaslAuthenticate.
+     * Returns true if the next frame is a raw SASL token without a request header. Clients older than KIP-152 send such
+     * tokens after SaslHandshake version 0. {@link #handle} receives the token as a SaslAuthenticate request.
      */
     default boolean awaitsBareToken() {
         return false;
@@ -38,16 +38,16 @@ public interface ConnectionAuthenticator {
     /** Answers SaslHandshake and SaslAuthenticate, which do not go to a registered handler. */
     Future<? extends ApiMessage> handle(RequestContext context, ApiMessage request);
 
-    /** Makes the authenticator of a new connection. */
+    /** Creates the authenticator of a new connection. */
     @FunctionalInterface
     interface Factory {
 
-        /** @param session of TLS, null on a plain socket */
+        /** @param session the TLS session, or null on a plain socket */
         ConnectionAuthenticator open(InetSocketAddress remote, @Nullable SSLSession session);
 
         /** Admits every client without a login. */
         static Factory anonymous() {
-            return (remote, session) -> Anonymous.EVERYBODY;
+            return (remote, session) -> Anonymous.INSTANCE;
         }
     }
 }

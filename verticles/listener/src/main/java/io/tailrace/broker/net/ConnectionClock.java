@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.net;
 
-/** Decides from time alone whether a connection has taken too long. Pure; one event loop. */
+/** Tracks the timeouts of one connection. It does no I/O, and only the connection's event loop uses it. */
 final class ConnectionClock {
 
-    /** What is to be done about a connection. */
+    /** The result of a timeout check. */
     enum Verdict {
         FINE(""),
         IDLE(""),
-        /** Nothing more of a frame has come for a while. */
-        STUCK_FRAME("the rest of a frame does not come"),
-        /** A frame comes, but slowly; a matter only while there is no room for the frames of others. */
-        SLOW_FRAME("a frame comes slowly while memory is short"),
+        /** No further bytes of a partial frame arrived within the timeout. */
+        STUCK_FRAME("timed out waiting for the rest of a frame"),
+        /** A frame arrives slowly. This closes the connection only while other frames wait for memory. */
+        SLOW_FRAME("sends a frame too slowly while memory is short"),
         NOT_AUTHENTICATED("authentication took too long"),
-        /** The client has taken none of its answers for several checks; a matter only while memory is short. */
-        STALLED("takes no answers while memory is short");
+        /**
+         * The client has read no response bytes for several checks. This closes the connection only while memory is
+         * short.
+         */
+        STALLED("reads no responses while memory is short");
 
         private final String reason;
 
@@ -22,12 +25,12 @@ final class ConnectionClock {
             this.reason = reason;
         }
 
-        /** For the log. */
+        /** Returns the reason for the log. */
         String reason() {
             return reason;
         }
 
-        /** Whether the connection is to be closed for it now. */
+        /** Returns true if the connection must be closed now. */
         boolean isFinal(NodeMemory memory) {
             return switch (this) {
                 case FINE -> false;
@@ -39,13 +42,13 @@ final class ConnectionClock {
     }
 
     /**
-     * A connection as it is now.
+     * A snapshot of a connection.
      *
-     * @param awaitsFrame it has sent the beginning of a frame, and we do read it
-     * @param frameNumber which frame that is; another one with each
-     * @param partialBytes how much of that frame has arrived
-     * @param busy requests are in hand
-     * @param pendingBytes responses that the client has not taken
+     * @param awaitsFrame true if a partial frame has arrived and reading is not paused
+     * @param frameNumber identifies the partial frame
+     * @param partialBytes the bytes of that frame that have arrived
+     * @param busy true if requests are in flight
+     * @param pendingBytes the response bytes that the client has not read
      */
     record Observed(
             boolean authenticated,
@@ -55,13 +58,13 @@ final class ConnectionClock {
             boolean busy,
             long pendingBytes) {
 
-        /** Whether only the client can change anything. */
+        /** Returns true if the connection is only waiting for the client's next request. */
         boolean isQuiet() {
             return authenticated && !awaitsFrame && !busy && pendingBytes == 0;
         }
     }
 
-    /** More than a reader needs that merely collects garbage. */
+    /** Enough checks to outlast a garbage collection in the client. */
     private static final int STALLED_CHECKS = 3;
 
     private final ConnectionRules rules;
@@ -83,12 +86,12 @@ final class ConnectionClock {
         this.progressMs = nowMs;
     }
 
-    /** Something happened; counted as of the next check, so that a hot connection need not look at a clock. */
+    /** Records activity. It gets the time of the next check, so a busy connection never reads the clock. */
     void active() {
         active = true;
     }
 
-    /** The verdict; time counts in steps of these calls. */
+    /** Checks the timeouts. Their precision is the interval between these calls. */
     Verdict check(long nowMs, Observed now) {
         if (active || now.busy() || now.pendingBytes() != pendingBytes) {
             activeMs = nowMs;

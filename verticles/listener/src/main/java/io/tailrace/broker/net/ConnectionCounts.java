@@ -4,13 +4,16 @@ package io.tailrace.broker.net;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Open connections, in all and by address. Any thread. */
+/** Counts open connections, in total and by address. Thread-safe. */
 public final class ConnectionCounts {
 
     private final Map<String, Integer> byIp = new HashMap<>();
     private int total;
 
-    /** Counts a connection from {@code ip} if the rules have room for it; {@link #close} must follow exactly if this was true. */
+    /**
+     * Counts a connection from {@code ip} if the limits allow it. If this returns true, the caller must call
+     * {@link #close} later.
+     */
     synchronized boolean tryOpen(String ip, ConnectionRules rules) {
         int fromIp = byIp.getOrDefault(ip, 0);
         if (total >= rules.maxConnections() || fromIp >= rules.maxFor(ip)) {
@@ -27,7 +30,7 @@ public final class ConnectionCounts {
         total--;
     }
 
-    /** How many are open. */
+    /** Returns the number of open connections. */
     public synchronized int total() {
         return total;
     }

@@ -8,12 +8,12 @@ import java.net.InetSocketAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the connections of one event loop share. */
+/** The configuration, handlers, metrics and rate-limited log that the connections of one event loop share. */
 final class ConnectionServices {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
 
-    /** Lines a second and event loop about clients that misbehave. */
+    /** The maximum number of log lines about clients, per second and event loop. */
     private static final int LINES = 5;
 
     private final ListenerConfig config;
@@ -86,7 +86,7 @@ final class ConnectionServices {
         ports.metrics().connectionClosed();
     }
 
-    /** One line, or none if there were many, about a connection that is closed for what its client did. */
+    /** Counts and logs a connection that is closed because of its client's behaviour. */
     void broken(ConnectionState connection, String reason) {
         ports.metrics().connectionBroken();
         if (mayLog()) {
@@ -116,7 +116,7 @@ final class ConnectionServices {
         }
     }
 
-    /** This code failed, not a handler and not a client. */
+    /** Counts and logs a connection that is closed because of a bug in the listener. */
     void crashed(InetSocketAddress remote, Throwable failure) {
         ports.metrics().connectionBroken();
         if (!mayLog()) {

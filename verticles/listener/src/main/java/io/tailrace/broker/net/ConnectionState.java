@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What is known about the client of one connection. One event loop. */
+/** The identity and authentication state of one connection's client. Only its event loop uses it. */
 final class ConnectionState {
 
     private static final AtomicLong IDS = new AtomicLong();
@@ -46,13 +46,15 @@ final class ConnectionState {
         return authenticator.authenticated();
     }
 
-    /** Whether the next frame is a token of SASL without a request around it. */
+    /** Returns true if the next frame is a raw SASL token. */
     boolean awaitsBareToken() {
         return authenticator.awaitsBareToken();
     }
 
-    /** Why a request to {@code api} is not taken in the present state, if it is not. */
-    Optional<String> objection(ApiKeys api) {
+    /**
+     * Returns the reason why {@code api} is not allowed in the current authentication state, or empty if it is allowed.
+     */
+    Optional<String> rejectionReason(ApiKeys api) {
         if (isSasl(api) || (api == ApiKeys.API_VERSIONS && !authenticated())) {
             return Optional.empty();
         }
@@ -60,7 +62,7 @@ final class ConnectionState {
             return Optional.of(api + " before authentication");
         }
         return authenticator.hasExpired()
-                ? Optional.of(api + " after the login had ended, and no new one")
+                ? Optional.of(api + " after the session expired without re-authentication")
                 : Optional.empty();
     }
 
@@ -68,7 +70,7 @@ final class ConnectionState {
         return api == ApiKeys.SASL_HANDSHAKE || api == ApiKeys.SASL_AUTHENTICATE;
     }
 
-    /** Remembers what the client calls itself (KIP-511). */
+    /** Stores the client's software name and version (KIP-511). */
     void remember(ApiVersionsRequestData request) {
         if (!request.clientSoftwareName().isEmpty()) {
             softwareName = request.clientSoftwareName();

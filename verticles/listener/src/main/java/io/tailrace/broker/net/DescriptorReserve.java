@@ -16,10 +16,10 @@ import java.lang.management.ManagementFactory;
  */
 public record DescriptorReserve(int limit) {
 
-    /** One part in so many is kept. */
+    /** The reserve is the limit divided by this number. */
     private static final int SHARE = 16;
 
-    /** What the limit of this process asks for. */
+    /** Returns the reserve for this process's limit of open files. */
     public static DescriptorReserve ofThisProcess() {
         long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? system.getMaxFileDescriptorCount()
@@ -27,13 +27,16 @@ public record DescriptorReserve(int limit) {
         return new DescriptorReserve(limit <= 0 || limit > Integer.MAX_VALUE ? Integer.MAX_VALUE : (int) limit);
     }
 
-    /** Whether the newly accepted {@code connection} uses a reserved descriptor. Only native transports expose the number. */
+    /**
+     * Returns true if the newly accepted {@code connection} uses a reserved descriptor. Only native transports expose
+     * the number.
+     */
     public boolean isTouchedBy(Channel connection) {
         return connection instanceof UnixChannel socket
                 && isTouchedBy(socket.fd().intValue());
     }
 
-    /** For the log: why a connection was refused, and what helps. */
+    /** Returns the log text that explains a refused connection and its remedy. */
     public String reason() {
         return "the process may have " + limit
                 + " open files, and nearly all are in use: raise it with ulimit -n, or LimitNOFILE of systemd";

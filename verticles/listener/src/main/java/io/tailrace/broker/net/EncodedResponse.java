@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A response as the pieces that go to the socket in turn. One event loop. */
+/** An encoded response, as the sequence of buffers and file regions to write. Only one event loop uses it. */
 final class EncodedResponse implements SliceSink {
 
     private final ByteBuf out;
     private final FileParts files;
 
-    /** Pieces before and between; null while there are no sliced records, the common case. */
+    /** The finished parts. Null in the common case of a response without sliced records. */
     private @Nullable List<Object> parts;
 
     private @Nullable List<SlicedRecords> records;
@@ -29,8 +29,8 @@ final class EncodedResponse implements SliceSink {
         this.files = files;
     }
 
-    /** Weaves {@code sliced} in behind what has been written to the buffer so far. */
-    void weave(SlicedRecords sliced) {
+    /** Inserts {@code sliced} after the bytes that were written to the buffer so far. */
+    void insert(SlicedRecords sliced) {
         if (records == null) {
             records = new ArrayList<>();
             parts = new ArrayList<>();
@@ -60,7 +60,7 @@ final class EncodedResponse implements SliceSink {
         }
     }
 
-    /** The body has been written. */
+    /** Finishes the response after its body was written. */
     void end(int frameBytes) {
         requireSize(frameBytes, frameBytes());
         if (parts != null) {
@@ -69,7 +69,7 @@ final class EncodedResponse implements SliceSink {
         }
     }
 
-    /** What this takes of our memory, records aside, which the log holds anyway. */
+    /** Returns the size of the buffer. Records do not count, because the log holds them anyway. */
     int memoryBytes() {
         return out.writerIndex();
     }
@@ -78,12 +78,12 @@ final class EncodedResponse implements SliceSink {
         return (int) (out.writerIndex() + slicedBytes);
     }
 
-    /** Whether the response has records, which must be released after the write. */
+    /** Returns true if the response has records, which must be released after the write. */
     boolean hasRecords() {
         return records != null;
     }
 
-    /** Gives the pieces out, which then belong to {@code sink}. */
+    /** Passes the parts to {@code sink}, which takes ownership of them. */
     void forEachPart(Consumer<Object> sink) {
         if (parts == null) {
             sink.accept(out);
@@ -94,7 +94,7 @@ final class EncodedResponse implements SliceSink {
         }
     }
 
-    /** Lets the records go: the socket has taken all of them, or never will. */
+    /** Releases the records, after they were written or the write has failed. */
     void releaseRecords() {
         if (records != null) {
             records.forEach(SlicedRecords::release);
@@ -102,7 +102,7 @@ final class EncodedResponse implements SliceSink {
         }
     }
 
-    /** Lets go of the pieces, none of which was given out; not of the records. */
+    /** Releases the parts of a response that will not be written. The records are released separately. */
     void release() {
         if (parts != null) {
             parts.forEach(ReferenceCountUtil::release);

@@ -17,32 +17,32 @@ final class ErrorResponses {
     private ErrorResponses() {}
 
     /**
-     * The API's own error response. Null if the request wants no response; closing the connection is then the only way to report
-     * the error.
+     * Returns the API's error response, or null if the request wants no response; closing the connection is then the
+     * only way to report the error.
      */
     static @Nullable ApiMessage response(AbstractRequest request, Throwable failure) {
         Throwable kafkaError = toKafka(failure);
         AbstractResponse response = request.getErrorResponse(0, kafkaError);
         if (response instanceof DescribeConfigsResponse configs) {
-            // kafka-clients puts the usual words for the code here, which do not say what to do.
+            // kafka-clients uses the error code's default message here, which does not name the cause.
             configs.data().results().forEach(result -> result.setErrorMessage(kafkaError.getMessage()));
         }
         return response == null ? null : response.data();
     }
 
-    /** What clients may know of {@code failure}: its kind, and nothing of how this broker is built. */
+    /** Converts {@code failure} to a Kafka exception that reveals no internals of the broker. */
     static Throwable toKafka(Throwable failure) {
         if (failure instanceof ApiException) {
             return failure;
         }
         if (failure instanceof TimeoutException || failure instanceof ReplyException) {
-            // The bus loses, delays and refuses; all of it may be tried again.
+            // Every failure of the event bus is retriable.
             return new org.apache.kafka.common.errors.TimeoutException("no answer in time");
         }
         return new UnknownServerException("the broker failed to answer; its log has the cause");
     }
 
-    /** Whether the environment caused the failure rather than a bug, so that one log line is enough. */
+    /** Returns true if the environment caused the failure rather than a bug, so that one log line is enough. */
     static boolean isExpected(Throwable failure) {
         return !(toKafka(failure) instanceof UnknownServerException);
     }

@@ -11,15 +11,15 @@ import java.nio.channels.FileChannel;
 @FunctionalInterface
 interface FileParts {
 
-    /** Something that Netty can write. */
+    /** Returns a message for Netty that writes this range of the file. */
     Object part(FileChannel file, long position, long count);
 
-    /** By sendfile: the bytes never enter the process. */
+    /** Sends by sendfile, so the bytes never enter the process. */
     static FileParts sendfile() {
         return OpenFileRegion::new;
     }
 
-    /** In pieces through memory, because TLS must see them; needs a chunked write handler in the pipeline. */
+    /** Reads the file in chunks, because TLS must encrypt them. The pipeline needs a {@code ChunkedWriteHandler}. */
     static FileParts chunked() {
         return (file, position, count) -> {
             try {
@@ -41,7 +41,7 @@ interface FileParts {
         protected void deallocate() {}
     }
 
-    /** Pieces of a file, the end of which does not close it. */
+    /** A chunked file that leaves its file open when it is closed. */
     final class OpenChunks extends ChunkedNioFile {
 
         static final int CHUNK_BYTES = 64 * 1024;

@@ -11,15 +11,16 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of a connection into frames: an int32 length, then so many bytes.
+ * Splits the bytes of a connection into frames, each of which begins with its length as an int32.
  *
- * <p><b>Few copies.</b> A frame that arrives in one socket read is a slice of that read. Any other frame gets a buffer of its
- * own, and the socket reads straight into it ({@link #target()}). The buffer is contiguous because records are validated and
- * written to disk in place. Only the start of the frame is copied, and an end that is too short for a read of its own.
+ * <p><b>Few copies.</b> A frame that arrives in one socket read is a slice of that read. Any other frame gets a buffer
+ * of its own, and the socket reads straight into it ({@link #target()}). The buffer is contiguous because records are
+ * validated and written to disk in place. Only the start of the frame is copied, and an end that is too short for a
+ * read of its own.
  *
- * <p><b>Memory follows the data.</b> The buffer starts with {@value #FIRST_BYTES} bytes, grows to {@value #SECOND_BYTES} when it
- * is full, and then doubles. So a client must send 100 MiB before we allocate them. Of an ordinary batch of up to 2 MiB, only the
- * first {@value #FIRST_BYTES} bytes are copied.
+ * <p><b>Memory follows the data.</b> The buffer starts with {@value #FIRST_BYTES} bytes, grows to
+ * {@value #SECOND_BYTES} when it is full, and then doubles. So a client must send 100 MiB before we allocate them. Of
+ * an ordinary batch of up to 2 MiB, only the first {@value #FIRST_BYTES} bytes are copied.
  *
  * <p>One event loop uses it. It owns the buffers that it is fed; the caller owns the frames that it returns.
  */
@@ -31,7 +32,7 @@ public final class FrameAssembler {
     static final int FIRST_BYTES = 64 * 1024;
     static final int SECOND_BYTES = 2 * 1024 * 1024;
 
-    /** Below this a read into the frame's own buffer costs more than copying the rest of the frame. */
+    /** For less than this, copying the rest of a frame is cheaper than a separate read into its buffer. */
     private static final int WORTH_A_READ_BYTES = 4 * 1024;
 
     private static final int NO_LENGTH = -1;
@@ -40,36 +41,38 @@ public final class FrameAssembler {
     private final IntPredicate reserve;
     private final int minBytes;
 
-    /** Bytes not looked at yet. */
+    /** Received bytes that are not parsed yet. */
     private @Nullable ByteBuf input;
 
-    /** The frame that is not whole; null when its length is not known either. */
+    /** The buffer of the partial frame, or null if there is none. */
     private @Nullable ByteBuf frame;
 
     private int length = NO_LENGTH;
     private int lengthBytes;
     private int lengthSoFar;
 
-    /** @param reserve asks for that many bytes more for a frame that is not whole; if refused, {@link #next} is to be called again later */
+    /**
+     * @param reserve reserves further bytes for a partial frame; if it returns false, call {@link #next} again later
+     */
     FrameAssembler(ByteBufAllocator allocator, IntPredicate reserve) {
         this(allocator, RequestHead.MIN_BYTES, reserve);
     }
 
-    /** @param minBytes the shortest frame there is, without its length; at least 1 */
+    /** @param minBytes the minimum size of a frame without its length field; at least 1 */
     public FrameAssembler(ByteBufAllocator allocator, int minBytes, IntPredicate reserve) {
         this.allocator = allocator;
         this.minBytes = minBytes;
         this.reserve = reserve;
     }
 
-    /** Takes what the socket brought; it may be {@link #target()} itself. */
+    /** Takes ownership of bytes from the socket. The buffer may be {@link #target()} itself. */
     public void feed(ByteBuf bytes) {
         if (isFrame(bytes)) {
             bytes.release();
         } else if (input == null) {
             input = bytes;
         } else {
-            // Only when reading was stopped with bytes left over and the socket had one more read under way.
+            // This happens only if reading was paused with input left, and one more read was in progress.
             ByteBuf joined = allocator.directBuffer(input.readableBytes() + bytes.readableBytes());
             joined.writeBytes(input).writeBytes(bytes);
             input.release();
@@ -79,19 +82,19 @@ public final class FrameAssembler {
     }
 
     /**
-     * The next whole frame, without its length; null if there is none yet.
+     * Returns the next complete frame without its length field, or null if there is none yet.
      *
-     * @throws MalformedFrameException a frame longer than {@code maxBytes}, or too short to be one
+     * @throws MalformedFrameException if the frame is longer than {@code maxBytes} or shorter than the minimum
      */
     @Nullable
     public ByteBuf next(int maxBytes) {
         return next(minBytes, maxBytes);
     }
 
-    /** The same where the shortest frame has another length for once. */
+    /** Like {@link #next(int)}, with another minimum size for this frame. */
     @Nullable
-    ByteBuf next(int leastBytes, int maxBytes) {
-        if (frame == null && !readLength(leastBytes, maxBytes)) {
+    ByteBuf next(int minFrameBytes, int maxBytes) {
+        if (frame == null && !readLength(minFrameBytes, maxBytes)) {
             dropEmptyInput();
             return null;
         }
@@ -103,28 +106,28 @@ public final class FrameAssembler {
         return whole;
     }
 
-    /** Where the socket shall read to, retained for it; null for a buffer of its own choice. */
+    /** Returns the retained buffer that the socket should read into, or null if it should allocate one. */
     @Nullable
     public ByteBuf target() {
         return frame != null && frame.writableBytes() >= Math.min(WORTH_A_READ_BYTES, length) ? frame.retain() : null;
     }
 
-    /** Whether the beginning of a frame has arrived and its end has not. */
+    /** Returns true if a frame has arrived in part. */
     public boolean isPartial() {
         return length != NO_LENGTH || lengthBytes > 0;
     }
 
-    /** What the bytes that {@link #next} has not looked at keep in memory. */
+    /** Returns the memory that unparsed input holds. */
     int inputBytes() {
         return input == null ? 0 : input.capacity();
     }
 
-    /** How much of the partial frame is there. */
+    /** Returns the number of bytes of the partial frame that have arrived. */
     int partialBytes() {
         return frame == null ? 0 : frame.writerIndex();
     }
 
-    /** What has been reserved for the partial frame. */
+    /** Returns the memory that is reserved for the partial frame. */
     int reservedBytes() {
         return frame == null ? 0 : frame.capacity();
     }
@@ -136,14 +139,14 @@ public final class FrameAssembler {
         input = null;
     }
 
-    private boolean readLength(int leastBytes, int maxBytes) {
+    private boolean readLength(int minFrameBytes, int maxBytes) {
         while (length == NO_LENGTH && input != null && input.isReadable()) {
             lengthSoFar = lengthSoFar << 8 | input.readUnsignedByte();
             if (++lengthBytes == Integer.BYTES) {
                 length = lengthSoFar;
                 lengthBytes = 0;
                 lengthSoFar = 0;
-                if (length < leastBytes || length > maxBytes) {
+                if (length < minFrameBytes || length > maxBytes) {
                     throw new MalformedFrameException(
                             "frame of " + Integer.toUnsignedString(length) + " bytes, at most " + maxBytes);
                 }
@@ -157,7 +160,7 @@ public final class FrameAssembler {
         if (input != null && available >= length) {
             return input.readRetainedSlice(length);
         }
-        boolean firstArrived = available >= FIRST_BYTES - Integer.BYTES; // the length itself came in the same read
+        boolean firstArrived = available >= FIRST_BYTES - Integer.BYTES; // the length field arrived in the same read
         int capacity = Math.min(length, firstArrived ? Math.max(SECOND_BYTES, available) : FIRST_BYTES);
         if (available == 0 || !reserve.test(capacity)) {
             return null;

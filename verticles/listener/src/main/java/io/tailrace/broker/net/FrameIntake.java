@@ -30,7 +30,7 @@ final class FrameIntake {
         frames.feed(bytes);
     }
 
-    /** Pays for the bytes that lie here and are not looked at, because requests are in hand: to be called when no more of them will be. */
+    /** Charges the budget for unparsed input. Call this when the connection starts no further request in this turn. */
     void settle() {
         int inputBytes = frames.inputBytes();
         if (inputBytes != heldBytes) {
@@ -43,11 +43,14 @@ final class FrameIntake {
         }
     }
 
-    /** The next whole frame, charged to the budget with its length; null if there is none, or no room for it ({@link #mustWait()}). */
+    /**
+     * Returns the next complete frame, whose size is charged to the budget. Returns null if there is none, or if it
+     * needs memory ({@link #mustWait()}).
+     */
     @Nullable
-    ByteBuf next(int leastBytes, int maxBytes) {
+    ByteBuf next(int minFrameBytes, int maxBytes) {
         refusedBytes = 0;
-        ByteBuf frame = frames.next(leastBytes, maxBytes);
+        ByteBuf frame = frames.next(minFrameBytes, maxBytes);
         if (frame == null) {
             return null;
         }
@@ -61,7 +64,7 @@ final class FrameIntake {
         return frame;
     }
 
-    /** Where the socket shall read to; null for wherever it likes. */
+    /** Returns the buffer that the socket should read into, or null if it should allocate one. */
     @Nullable
     ByteBuf target() {
         return frames.target();
@@ -71,7 +74,7 @@ final class FrameIntake {
         return frames.isPartial();
     }
 
-    /** How many frames have been whole. */
+    /** Returns the number of completed frames. */
     long frameCount() {
         return frameCount;
     }
@@ -80,12 +83,15 @@ final class FrameIntake {
         return frames.partialBytes();
     }
 
-    /** Whether reading on must wait for memory: a frame was refused its buffer, or the next one would have none. */
+    /** Returns true if reading must wait for memory, either to grow the partial frame or to begin the next one. */
     boolean mustWait() {
         return refusedBytes > 0 || reservedBytes == 0 && !budget.hasRoom();
     }
 
-    /** Runs {@code resume} when it is worth to read on. The rest of a frame goes before new ones, because only it can free memory. */
+    /**
+     * Runs {@code resume} when memory is available. Partial frames go before new ones, because only their completion
+     * frees memory.
+     */
     void await(Runnable resume) {
         if (refusedBytes > 0) {
             budget.awaitGrowth(true, refusedBytes, resume);

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class FrameReads implements RecvByteBufAllocator {
 
     /**
-     * Small, so that ten thousand quiet connections cost little; up to the size from which a frame has a buffer of its own anyway.
+     * Starts small, so that ten thousand idle connections cost little. It grows to the size at which a frame gets its
+     * own buffer.
      */
     private static final AdaptiveRecvByteBufAllocator ADAPTIVE =
             new AdaptiveRecvByteBufAllocator(256, 1024, FrameAssembler.FIRST_BYTES);

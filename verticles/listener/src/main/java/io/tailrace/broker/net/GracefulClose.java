@@ -16,14 +16,14 @@ import org.apache.kafka.common.requests.AbstractRequest;
  */
 final class GracefulClose {
 
-    private static final TimeoutException STOPS = new TimeoutException("the broker stops; try again");
+    private static final TimeoutException SHUTTING_DOWN = new TimeoutException("the broker stops; try again");
 
     static final long SILENCE_MS = 50;
 
     private boolean producing;
     private int requestCount;
 
-    /** Notes a request; true if it is to be answered with {@link #refusal()}. */
+    /** Records a request. Returns true if it must be answered with {@link #refusal()}. */
     boolean onRequest(AbstractRequest request, boolean draining) {
         boolean produces = request.data() instanceof ProduceRequestData;
         producing = produces;
@@ -31,27 +31,27 @@ final class GracefulClose {
         return produces && draining;
     }
 
-    /** How many requests there were so far. */
+    /** Returns the number of requests so far. */
     int requestCount() {
         return requestCount;
     }
 
-    /** Nothing came for a while. */
+    /** Records that no request arrived for {@value #SILENCE_MS} ms. */
     void onSilence() {
         producing = false;
     }
 
-    boolean mayHangUp() {
+    boolean mayClose() {
         return !producing;
     }
 
     static Future<? extends ApiMessage> refusal() {
-        return Future.failedFuture(STOPS);
+        return Future.failedFuture(SHUTTING_DOWN);
     }
 
-    /** Whether this is {@link #refusal()}, which is no error. */
+    /** Returns true for the failure of {@link #refusal()}, which is not logged as an error. */
     @SuppressWarnings("ReferenceEquality")
     static boolean isRefusal(Throwable failure) {
-        return failure == STOPS;
+        return failure == SHUTTING_DOWN;
     }
 }

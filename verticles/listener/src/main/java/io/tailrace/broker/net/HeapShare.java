@@ -14,25 +14,28 @@ import java.lang.management.ThreadMXBean;
  */
 final class HeapShare implements GuardedReader.Meter {
 
-    /** What a primitive read of a frame turns into, in the densest of all requests. */
+    /** The heap that one primitive read of a frame can turn into, in the densest request type. */
     static final int REQUEST_BYTES_PER_READ = 64;
 
-    /** What is built to answer it: shard requests, results, the response. */
+    /** The heap for handling one primitive read: shard requests, their results and the response. */
     static final int ANSWER_BYTES_PER_READ = 64;
 
-    /** A request of no size at all, in hand: context, promise, bus call, place in a queue. */
+    /** The fixed heap of a request in flight: its context, promise, bus call and queue entry. */
     static final int REQUEST_BYTES = 2 * 1024;
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /** Time of the processor that reading a frame may take, beside what is in proportion to it: some hundred times what it does take. */
-    private static final long EFFORT_NANOS = 100_000_000;
+    /**
+     * The base limit of CPU time for parsing a frame. It is several hundred times the usual cost, and grows with the
+     * frame.
+     */
+    private static final long MAX_CPU_NANOS = 100_000_000;
 
-    private static final long EFFORT_NANOS_PER_SLAB = 5_000 * GuardedReader.SLAB_READS;
+    private static final long MAX_CPU_NANOS_PER_SLAB = 5_000 * GuardedReader.SLAB_READS;
 
     private static final int BYTES_PER_READ = REQUEST_BYTES_PER_READ + ANSWER_BYTES_PER_READ;
 
-    /** More than any client's ordinary requests take. */
+    /** Requests up to this heap size count as small. That includes the ordinary requests of all clients. */
     private static final long SMALL_BYTES = 256 * 1024;
 
     /** One part in this many of the heap budget is reserved for small requests, so they do not queue behind large ones. */
@@ -40,35 +43,35 @@ final class HeapShare implements GuardedReader.Meter {
 
     private final RequestBudget heap;
 
-    /** Of the request that is being read: how often the reader asked, and the processor time of this thread when it did for the second time. */
+    /** How often the reader has asked for heap during the current request. The CPU timer starts at the second time. */
     private int granted;
 
     private long startedNanos;
 
-    /** Of the request that is being read: what it needs so far, and what was taken for it. */
+    /** The heap that the current request needs so far. */
     private long neededBytes;
 
     private long takenBytes;
 
-    /** What the last request that was refused had needed, so that trying again costs nothing until that much is there. */
+    /** The heap that the last postponed request needed. It is not parsed again until that much is free. */
     private long wantedBytes;
 
-    /** A request in hand was let in above the budget; it shall be the only one of this connection. */
+    /** True while a request in flight exceeds the budget. The connection then starts no other. */
     private boolean overdrawn;
 
     HeapShare(RequestBudget heap) {
         this.heap = heap;
     }
 
-    /** How many reads of one frame the budget could pay for at all. */
+    /** Returns the maximum number of primitive reads of one frame that fit the whole budget. */
     static int affordableReads(RequestBudget heap) {
         return (int) Math.min(Integer.MAX_VALUE, (heap.capacityBytes() - REQUEST_BYTES) / BYTES_PER_READ);
     }
 
     /**
-     * A request is about to be read.
+     * Begins a request.
      *
-     * @throws NoRoomException there is less than it was refused for the last time
+     * @throws NoRoomException if the heap that its last attempt needed is still not free
      */
     void begin() {
         neededBytes = REQUEST_BYTES;
@@ -81,33 +84,34 @@ final class HeapShare implements GuardedReader.Meter {
 
     @Override
     public boolean grants(int readCount) {
-        checkEffort();
+        checkCpuTime();
         return need((long) readCount * BYTES_PER_READ);
     }
 
     /**
-     * The readers of kafka-clients put elements with keys into hash tables of open addressing, where those with equal keys, or hashes, make
-     * adding and growing cost as their square and cube: some thousand topics of one name in CreateTopics keep a loop busy for minutes.
+     * Limits the CPU time of parsing. The readers of kafka-clients keep keyed elements in open-addressing hash tables,
+     * where equal keys or hashes have up to cubic cost. A few thousand topics with the same name in CreateTopics would
+     * block an event loop for minutes.
      */
-    private void checkEffort() {
+    private void checkCpuTime() {
         granted++;
         if (granted == 2) {
             startedNanos = THREADS.getCurrentThreadCpuTime();
         } else if (granted > 2
-                && THREADS.getCurrentThreadCpuTime() - startedNanos > EFFORT_NANOS + granted * EFFORT_NANOS_PER_SLAB) {
+                && THREADS.getCurrentThreadCpuTime() - startedNanos > MAX_CPU_NANOS + granted * MAX_CPU_NANOS_PER_SLAB) {
             throw new MalformedFrameException("takes too long to read");
         }
     }
 
-    /** Whether an answer of this size could ever be paid for. */
+    /** Returns true if a response of this size fits the whole budget. */
     boolean canEverPay(long bytes) {
         return bytes <= heap.capacityBytes();
     }
 
     /**
-     * Pays for an answer that is not in proportion to its request.
+     * Reserves heap for a response whose size is not proportional to its request.
      *
-     * @throws NoRoomException not now
+     * @throws NoRoomException if that heap is not free now
      */
     void payAnswer(long bytes) {
         if (!need(bytes)) {
@@ -115,7 +119,10 @@ final class HeapShare implements GuardedReader.Meter {
         }
     }
 
-    /** The request is whole, after so many reads; completes with what it took, which {@link #settle} gives back. */
+    /**
+     * Finishes the reservation for a parsed request. Returns its size, which the caller later passes to
+     * {@link #settle}.
+     */
     long handOver(int readCount, long answerBytes) {
         long bytes = REQUEST_BYTES + (long) readCount * BYTES_PER_READ + answerBytes;
         overdrawn = heap.isOverdrawnBy(this);
@@ -125,8 +132,8 @@ final class HeapShare implements GuardedReader.Meter {
         return bytes;
     }
 
-    /** The request came to nothing: it is broken, or has to wait. */
-    void giveBack() {
+    /** Cancels the reservation of a request that is malformed or has to wait. */
+    void cancel() {
         heap.release(takenBytes);
         takenBytes = 0;
         if (!overdrawn) {
@@ -134,7 +141,7 @@ final class HeapShare implements GuardedReader.Meter {
         }
     }
 
-    /** Runs {@code resume} when it is worth to read again what was refused. */
+    /** Runs {@code resume} when there is enough heap to parse the postponed request again. */
     void await(Runnable resume) {
         heap.awaitGrowth(wantedBytes <= SMALL_BYTES, wantedBytes + spareBytes(wantedBytes), resume);
     }
@@ -143,7 +150,7 @@ final class HeapShare implements GuardedReader.Meter {
         return bytes > SMALL_BYTES ? heap.capacityBytes() / SPARE : 0;
     }
 
-    /** A request that was handed over is answered. */
+    /** Releases the heap of a finished request. */
     void settle(long bytes) {
         heap.release(bytes);
         if (overdrawn) {

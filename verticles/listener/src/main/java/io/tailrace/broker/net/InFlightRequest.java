@@ -55,34 +55,34 @@ final class InFlightRequest {
         return startedNanos;
     }
 
-    /** The event loop has just been busy with it for so long. */
+    /** Adds time that the event loop spent on this request. */
     void worked(long nanos) {
         loopNanos += nanos;
     }
 
-    /** How long the event loop was busy with it. */
+    /** Returns the time that the event loop spent on this request. */
     long loopNanos() {
         return loopNanos;
     }
 
-    /** Keeps the parsed request, and the memory it points to, until there is a response. */
+    /** Keeps the parsed request and the buffer that it refers to until the response is ready. */
     void hold(AbstractRequest parsed, long heapTaken, @Nullable ByteBuf memory) {
         request = parsed;
         heapBytes = heapTaken;
         frame = memory;
     }
 
-    /** What was taken of the heap budget for the request and its answer. */
+    /** Returns the heap that is reserved for the request and its response. */
     long heapBytes() {
         return heapBytes;
     }
 
-    /** The answer would take so much that it will not be made. */
+    /** Marks the request as rejected, because its response would need this much heap. */
     void refuse(long answerBytes) {
         refusedBytes = answerBytes;
     }
 
-    /** What the answer would have taken; 0 if it is to be made. */
+    /** Returns the heap that the response of a rejected request would need, or 0 if the request is accepted. */
     long refusedBytes() {
         return refusedBytes;
     }
@@ -92,7 +92,7 @@ final class InFlightRequest {
         return request;
     }
 
-    /** The handler is done; the request's memory goes. */
+    /** Releases the request's memory after its handler has finished. */
     void end() {
         request = null;
         if (frame != null) {
@@ -102,9 +102,9 @@ final class InFlightRequest {
     }
 
     /**
-     * There is a response, in the bytes that will be sent, so that one which waits for earlier ones does not wait as objects.
+     * Sets the response. It is already encoded, so it holds no heap objects while it waits for earlier responses.
      *
-     * @param response null for silence
+     * @param response null if the request gets no response
      */
     void answer(@Nullable EncodedResponse response) {
         end();
@@ -112,12 +112,14 @@ final class InFlightRequest {
         answered = true;
     }
 
-    /** Answers in the form of version 0, which every client reads: the request's version is not known here. */
+    /** Responds in version 0, which every client can read. This is for a request of an unknown version. */
     void answerAsVersion0() {
         bodyVersion = 0;
     }
 
-    /** It is a token of SASL without a request around it, as follows SaslHandshake version 0, and is answered in the same way. */
+    /**
+     * Marks the request as a raw SASL token, which follows SaslHandshake version 0. Its response has no header either.
+     */
     void answerAsBareToken() {
         bareToken = true;
     }
@@ -126,12 +128,15 @@ final class InFlightRequest {
         return bareToken;
     }
 
-    /** Whether the error in {@code response} can only be reported by closing the connection. A bare token has no error field. */
+    /**
+     * Returns true if the error in {@code response} can only be reported by closing the connection. A bare token has no
+     * error field.
+     */
     boolean isReportedByClosing(ApiMessage response) {
         return bareToken && ((SaslAuthenticateResponseData) response).errorCode() != Errors.NONE.code();
     }
 
-    /** In which version the response is written. */
+    /** Returns the version in which the response is encoded. */
     short bodyVersion() {
         return bodyVersion;
     }
@@ -140,7 +145,7 @@ final class InFlightRequest {
         return answered;
     }
 
-    /** Gives the response out; null for silence, or if it has been given out. */
+    /** Transfers the response to the caller. Returns null if there is none, or if it was taken before. */
     @Nullable
     EncodedResponse takeResponse() {
         EncodedResponse response = encoded;

@@ -34,7 +34,7 @@ public final class KafkaListener {
     private final List<ListenerVerticle> loops = new CopyOnWriteArrayList<>();
     private @Nullable String deploymentId;
 
-    /** Opens nothing yet. */
+    /** Creates the listener without binding its port. */
     public KafkaListener(Vertx vertx, ListenerConfig config, ApiRegistry apis, ListenerPorts ports) {
         this.vertx = vertx;
         this.config = config;
@@ -42,7 +42,10 @@ public final class KafkaListener {
         this.ports = ports;
     }
 
-    /** Binds and takes connections; completes with the port. Fails if the address cannot be bound. */
+    /**
+     * Binds the port and accepts connections. The future completes with the port, or fails if the address cannot be
+     * bound.
+     */
     public Future<Integer> listen() {
         int port = config.port() == 0 ? FREE_PORT.decrementAndGet() : config.port();
         AtomicInteger bound = new AtomicInteger();
@@ -59,15 +62,18 @@ public final class KafkaListener {
                 });
     }
 
-    /** Encrypts connections that come from now on in this way; for a listener that encrypts. One socket serves all loops. */
+    /**
+     * Applies new TLS settings to future connections. All loops share one server socket, so updating one loop is
+     * enough.
+     */
     public void renew(ServerTls tls) {
         loops.stream().findFirst().ifPresent(loop -> loop.renew(tls)
                 .onFailure(failure -> LOG.error("listener={} keeps its current certificates", config.name(), failure)));
     }
 
     /**
-     * Takes no more connections, answers what is in hand or still arrives, and closes each connection when it is quiet; after {@link
-     * ListenerConfig#drainMs} those that are not.
+     * Stops accepting connections, and closes each open one as soon as it is idle. Busy ones are closed after
+     * {@link ListenerConfig#drainMs}.
      */
     public Future<Void> close() {
         String id = deploymentId;

@@ -20,19 +20,19 @@ public final class KafkaWebSockets {
     private final ApiRegistry apis;
     private final ListenerPorts ports;
 
-    /** Of {@code config} the name and the rules count; nothing is bound. */
+    /** Uses only the name and the limits of {@code config}. It binds no port. */
     public KafkaWebSockets(ListenerConfig config, ApiRegistry apis, ListenerPorts ports) {
         this.config = config;
         this.apis = apis;
         this.ports = ports;
     }
 
-    /** The part for one event loop; to be called on it. */
+    /** Creates the state for one event loop. Call this on that loop. */
     public Loop open(Vertx vertx, Context context) {
         return new Loop(new LoopConnections(vertx, context, new ConnectionServices(config, apis, ports)));
     }
 
-    /** Those of one event loop. */
+    /** The WebSocket connections of one event loop. */
     public static final class Loop {
 
         private final LoopConnections connections;
@@ -41,11 +41,11 @@ public final class KafkaWebSockets {
             this.connections = connections;
         }
 
-        /** Takes a WebSocket over from Vert.x as soon as it is open: no message of it may have been heard. */
+        /** Takes over a WebSocket from Vert.x. Call this before any of its messages is read. */
         public void take(ServerWebSocket socket) {
             ChannelHandlerContext vertxHandler = ((WebSocketInternal) socket).channelHandlerContext();
             ChannelPipeline pipeline = vertxHandler.pipeline();
-            // In this order: a decoder that is removed passes on what it has not looked at.
+            // The order matters: a decoder passes on its unparsed bytes when it is removed.
             pipeline.addBefore(vertxHandler.name(), "websocket-bytes", new WebSocketBytes());
             connections.take(vertxHandler);
             for (String codec : new String[] {"wsdecoder", "wsencoder"}) {
@@ -55,7 +55,7 @@ public final class KafkaWebSockets {
             }
         }
 
-        /** Completes when no connection is left, or the time for it is over. Any thread. */
+        /** Completes when all connections are closed or the drain timeout has expired. Thread-safe. */
         public Future<Void> drain() {
             return connections.drain();
         }

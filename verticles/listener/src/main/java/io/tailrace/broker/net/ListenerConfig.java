@@ -10,10 +10,10 @@ import java.util.Optional;
  * @param name listener name, as handlers see it in the request context
  * @param host address to bind; {@code "0.0.0.0"} for all
  * @param port 0 picks a free one
- * @param loops event loops that take connections, at least 1
- * @param backlog connections that may wait in the system's queue to be taken
- * @param drainMs how long a listener that closes goes on answering
- * @param tls absent for one that does not encrypt
+ * @param loops the number of event loops that serve connections; at least 1
+ * @param backlog the length of the kernel's accept queue
+ * @param drainMs how long a closing listener keeps serving requests
+ * @param tls empty for a plaintext listener
  */
 public record ListenerConfig(
         String name,
@@ -26,44 +26,44 @@ public record ListenerConfig(
         RequestRules requests,
         Optional<ServerTls> tls) {
 
-    private static final int USUAL_BACKLOG = 1024;
-    private static final long USUAL_DRAIN_MS = 5_000;
+    private static final int DEFAULT_BACKLOG = 1024;
+    private static final long DEFAULT_DRAIN_MS = 5_000;
 
-    /** The usual bounds, on {@code host} and {@code port}, with an event loop for each processor. */
+    /** Returns a plaintext listener with the default limits and one event loop for each processor. */
     public static ListenerConfig plaintext(String host, int port) {
         return new ListenerConfig(
                 "PLAINTEXT",
                 host,
                 port,
                 Runtime.getRuntime().availableProcessors(),
-                USUAL_BACKLOG,
-                USUAL_DRAIN_MS,
+                DEFAULT_BACKLOG,
+                DEFAULT_DRAIN_MS,
                 ConnectionRules.defaults(),
                 RequestRules.defaults(),
                 Optional.empty());
     }
 
-    /** The same with other rules for connections. */
+    /** Returns a copy with other connection limits. */
     public ListenerConfig with(ConnectionRules other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, other, requests, tls);
     }
 
-    /** The same with other rules for requests. */
+    /** Returns a copy with other request limits. */
     public ListenerConfig with(RequestRules other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, connections, other, tls);
     }
 
-    /** The same on fewer or more event loops. */
+    /** Returns a copy with another number of event loops. */
     public ListenerConfig withLoops(int count) {
         return new ListenerConfig(name, host, port, count, backlog, drainMs, connections, requests, tls);
     }
 
-    /** The same, encrypted. */
+    /** Returns a copy with other TLS settings. */
     public ListenerConfig with(Optional<ServerTls> other) {
         return new ListenerConfig(name, host, port, loops, backlog, drainMs, connections, requests, other);
     }
 
-    /** The part that Vert.x understands. */
+    /** Returns the socket settings for Vert.x. */
     NetServerOptions toNetServerOptions() {
         NetServerOptions options = new NetServerOptions()
                 .setHost(host)

@@ -6,31 +6,31 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** The metrics of a listener. Event loops call it for each request, so implementations must only count. */
 public interface ListenerMetrics {
 
-    /** A connection was taken. */
+    /** A connection was accepted. */
     default void connectionOpened() {}
 
-    /** A connection that had been taken is gone. */
+    /** An accepted connection was closed. */
     default void connectionClosed() {}
 
-    /** A connection was turned away. */
+    /** A connection was refused. */
     default void connectionRefused() {}
 
-    /** A connection was closed because of what the client did or did not do. */
+    /** A connection was closed because its client broke the protocol or a timeout. */
     default void connectionBroken() {}
 
     /** A request has been read. */
     default void requestReceived(ApiKeys api, short version, int frameBytes) {}
 
-    /** A response was handed to the socket; {@code frameBytes} is 0 where the protocol wants silence. */
+    /** A response was handed to the socket. {@code frameBytes} is 0 if the request gets no response. */
     default void responseSent(ApiKeys api, int frameBytes, long elapsedNanos) {}
 
-    /** A client has to wait so long for a quota; {@code quota} is the name of one of a few. */
+    /** A client was throttled. {@code quota} names the kind of quota, and has few distinct values. */
     default void throttled(String quota, long waitMs) {}
 
-    /** A handler failed where it should have answered. */
+    /** A handler failed instead of returning a response. */
     default void requestFailed(ApiKeys api) {}
 
-    /** Counts nothing. */
+    /** Returns metrics that ignore all events. */
     static ListenerMetrics none() {
         return new ListenerMetrics() {};
     }

@@ -2,12 +2,12 @@
 package io.tailrace.broker.net;
 
 /**
- * What a listener needs from the rest of the node.
+ * The dependencies of a listener.
  *
- * @param memory bounds of what requests and answers take; one for all listeners of a node
- * @param counts open connections; one for all listeners of a node
- * @param descriptors those that connections must leave
- * @param admission asked for each new connection after the counts: connection rates, deny lists
+ * @param memory the memory limits for requests and responses, shared by all listeners of the node
+ * @param counts the open connections of all listeners of the node
+ * @param descriptors the file descriptors that connections must leave free
+ * @param admission applies connection rate limits, after the count limits
  */
 public record ListenerPorts(
         NodeMemory memory,
@@ -18,12 +18,12 @@ public record ListenerPorts(
         RequestThrottle throttle,
         ListenerMetrics metrics) {
 
-    /** No authentication, no quotas, no metrics. */
+    /** Returns dependencies without authentication, quotas and metrics. */
     public static ListenerPorts plain(RequestBudget frames) {
         return plain(frames, ListenerMetrics.none());
     }
 
-    /** No authentication, no quotas. */
+    /** Returns dependencies without authentication and quotas. */
     public static ListenerPorts plain(RequestBudget frames, ListenerMetrics metrics) {
         return new ListenerPorts(
                 NodeMemory.ofThisProcess(frames),
@@ -35,12 +35,12 @@ public record ListenerPorts(
                 metrics);
     }
 
-    /** The same with quotas. */
+    /** Returns a copy with other request quotas. */
     public ListenerPorts with(RequestThrottle other) {
         return new ListenerPorts(memory, counts, descriptors, admission, authenticators, other, metrics);
     }
 
-    /** The same for a listener at which connections come no faster than allowed. */
+    /** Returns a copy with another connection admission. */
     public ListenerPorts with(ConnectionAdmission other) {
         return new ListenerPorts(memory, counts, descriptors, other, authenticators, throttle, metrics);
     }
@@ -50,7 +50,7 @@ public record ListenerPorts(
         return new ListenerPorts(memory, counts, descriptors, admission, others, throttle, metrics);
     }
 
-    /** The same where connections must leave other descriptors. */
+    /** Returns a copy with another reserve of file descriptors. */
     ListenerPorts with(DescriptorReserve other) {
         return new ListenerPorts(memory, counts, other, admission, authenticators, throttle, metrics);
     }

@@ -42,18 +42,18 @@ final class ListenerVerticle extends VerticleBase {
         ChannelHandlerContext vertxHandler = ((NetSocketInternal) socket).channelHandlerContext();
         AcceptGate.handled(vertxHandler.channel());
         connections.take(vertxHandler);
-        // Its queues are more than half of what an idle connection would take. Vert.x goes on to know the channel, and
-        // closes it when the listener is undeployed.
+        // The queues of Vert.x's handler are more than half of an idle connection's memory. Vert.x still tracks the
+        // channel, and closes it when the listener is undeployed.
         vertxHandler.pipeline().remove(vertxHandler.name());
     }
 
-    /** Encrypts what comes from now on in this way. Any thread. */
+    /** Applies new TLS settings to future connections. Thread-safe. */
     Future<Boolean> renew(ServerTls tls) {
         NetServer open = server;
         return open == null ? Future.succeededFuture(false) : open.updateSSLOptions(tls.toOptions(), true);
     }
 
-    /** Completes when no connection is left, or the time for it is over. Any thread. */
+    /** Completes when all connections are closed or the drain timeout has expired. Thread-safe. */
     Future<Void> drain() {
         return connections == null ? Future.succeededFuture() : connections.drain();
     }

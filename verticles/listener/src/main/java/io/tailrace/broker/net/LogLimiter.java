@@ -2,8 +2,8 @@
 package io.tailrace.broker.net;
 
 /**
- * Allows so many log lines in a window of a second, and counts the rest, so that garbage from the network does not fill a disk. Pure; one
- * event loop.
+ * Limits log lines per second and counts the suppressed ones, so that invalid traffic cannot fill a disk. Not
+ * thread-safe.
  */
 final class LogLimiter {
 
@@ -18,7 +18,7 @@ final class LogLimiter {
         this.perWindow = perWindow;
     }
 
-    /** Whether to write a line now. */
+    /** Returns true if a line may be logged now. */
     boolean allows(long nowMs) {
         if (windowMs == Long.MIN_VALUE || nowMs - windowMs >= WINDOW_MS) {
             windowMs = nowMs;
@@ -32,7 +32,7 @@ final class LogLimiter {
         return false;
     }
 
-    /** How many lines were not written since this was asked last. */
+    /** Returns the number of lines suppressed since the last call. */
     long takeSuppressed() {
         long count = suppressed;
         suppressed = 0;

@@ -21,13 +21,16 @@ final class LoopConnections {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
 
-    /** How often deadlines are looked at: they are seconds, and one timer for all connections is cheap. */
+    /** The interval of timeout checks. Timeouts are whole seconds, so one timer serves all connections. */
     private static final long SWEEP_MS = 500;
 
-    /** At most so many sweeps pass over a connection at rest: with thousands of them, looking at each would be most of what an idle node does. */
+    /**
+     * An idle connection is checked at least once in this many sweeps. Checking thousands of them each time would be
+     * most of an idle node's work.
+     */
     private static final long PASSES = 20;
 
-    /** By how much the end of the idle time may be late for that: one part in so many. */
+    /** Skipped sweeps may delay the idle timeout by its length divided by this number. */
     private static final long IDLE_SHARE = 20;
 
     private static final long NONE = -1;
@@ -38,7 +41,7 @@ final class LoopConnections {
     private final Set<ClientConnection> connections = new HashSet<>();
     private @Nullable Promise<Void> draining;
 
-    /** Of the sweep; none while there is no connection. */
+    /** The id of the sweep timer, which runs only while there are connections. */
     private long sweepId = NONE;
 
     private long sweeps;
@@ -51,9 +54,9 @@ final class LoopConnections {
     }
 
     /**
-     * Takes a connection, or closes it if there is no room.
+     * Admits a connection, or closes it if a limit is reached.
      *
-     * @param last the handler in the pipeline before which Kafka's bytes end
+     * @param last the pipeline handler before which the Kafka handler is inserted
      */
     void take(ChannelHandlerContext last) {
         InetSocketAddress remote = (InetSocketAddress) last.channel().remoteAddress();
@@ -61,31 +64,31 @@ final class LoopConnections {
                 ? ConnectionAdmission.REFUSED
                 : services.admit(last.channel(), remote);
         if (remote == null || waitMs == ConnectionAdmission.REFUSED) {
-            ChannelFuture unused = last.close(); // past Vert.x, which would wait for a WebSocket's goodbye
+            ChannelFuture unused = last.close(); // bypasses Vert.x, which would wait for a close frame
             return;
         }
         ClientConnection connection = new ClientConnection(context, services, remote, this::onClosed);
         connections.add(connection);
-        context.runOnContext(taken -> sweepWhileThereIsSomebody());
+        context.runOnContext(taken -> updateSweepTimer());
         last.pipeline().addBefore(last.name(), "kafka", connection);
         connection.waitForTurn(waitMs);
     }
 
-    /** Completes when no connection is left, or the time for it is over. Any thread. */
+    /** Completes when all connections are closed or the drain timeout has expired. Thread-safe. */
     Future<Void> drain() {
         Promise<Void> done = Promise.promise();
         context.runOnContext(start -> {
             draining = done;
             LOG.debug("draining: listener={} connections={}", services.config().name(), connections.size());
             Set.copyOf(connections).forEach(ClientConnection::drain);
-            long timer = vertx.setTimer(Math.max(1, services.config().drainMs()), late -> cut(done));
+            long timer = vertx.setTimer(Math.max(1, services.config().drainMs()), late -> onDrainTimeout(done));
             done.future().onComplete(end -> vertx.cancelTimer(timer));
             completeIfDrained();
         });
         return done.future();
     }
 
-    private void cut(Promise<Void> done) {
+    private void onDrainTimeout(Promise<Void> done) {
         if (done.tryComplete()) {
             LOG.warn(
                     "connections cut while they were busy: listener={} count={}",
@@ -106,7 +109,7 @@ final class LoopConnections {
         completeIfDrained();
     }
 
-    private void sweepWhileThereIsSomebody() {
+    private void updateSweepTimer() {
         if (sweepId == NONE && !connections.isEmpty()) {
             sweepId = vertx.setPeriodic(SWEEP_MS, timer -> sweep());
         } else if (sweepId != NONE && connections.isEmpty()) {
@@ -118,7 +121,7 @@ final class LoopConnections {
     private void sweep() {
         long nowMs = System.currentTimeMillis();
         boolean passes = ++sweeps % passes(services.config().connections().idleMs()) != 0;
-        List<ClientConnection> due = new ArrayList<>(); // not the set itself: what is swept may close
+        List<ClientConnection> due = new ArrayList<>(); // a copy, because a sweep may close connections
         for (ClientConnection connection : connections) {
             if (!passes || !connection.isAtRest()) {
                 due.add(connection);
@@ -128,15 +131,15 @@ final class LoopConnections {
         if (services.ports().memory().heap().isShort()) {
             endLongPolls();
         }
-        sweepWhileThereIsSomebody();
+        updateSweepTimer();
     }
 
-    /** Every how many sweeps connections at rest are looked at, too. */
+    /** Returns the number of sweeps between two checks of an idle connection. */
     static long passes(long idleMs) {
         return Math.clamp(idleMs / IDLE_SHARE / SWEEP_MS, 1, PASSES);
     }
 
-    /** Long polls hold heap for no better reason than that nothing happens; their clients ask again. */
+    /** Ends long polls to free their heap. Their clients poll again. */
     private void endLongPolls() {
         for (ClientConnection connection : Set.copyOf(connections)) {
             connection.endLongPolls();

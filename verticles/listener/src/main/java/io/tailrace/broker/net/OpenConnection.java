@@ -6,7 +6,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.stream.ChunkedWriteHandler;
 import java.net.InetSocketAddress;
 
-/** What a {@link ClientConnection} has once there is a channel. */
+/** The parts of a {@link ClientConnection} that exist once it has a channel. */
 record OpenConnection(
         ChannelHandlerContext channel,
         ConnectionState state,

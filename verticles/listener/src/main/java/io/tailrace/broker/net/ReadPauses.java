@@ -3,16 +3,15 @@ package io.tailrace.broker.net;
 
 import java.util.EnumSet;
 
-/** Why a connection is not read at the moment; it is read when there is no reason left. Pure; one event loop. */
+/** The reasons for which reading from a connection is paused. It resumes when none is left. Not thread-safe. */
 final class ReadPauses {
 
-    /** What can hold reading back. */
     enum Reason {
-        /** Too many requests in hand, or responses not yet taken by the client. */
+        /** Too many requests are in flight, or the client has not read its responses. */
         BUSY,
-        /** The node holds as many request bytes as it may. */
+        /** The node's budget for request bytes is exhausted. */
         BUDGET,
-        /** A request is here that there is no heap for. */
+        /** A complete request is waiting for heap. */
         HEAP,
         /** The client has used up its quota (KIP-219). */
         THROTTLED
@@ -20,7 +19,7 @@ final class ReadPauses {
 
     private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
 
-    /** Adds or removes a reason; true if it was not so before. */
+    /** Adds or removes a reason. Returns true if that changed the set. */
     boolean set(Reason reason, boolean holds) {
         return holds ? reasons.add(reason) : reasons.remove(reason);
     }

@@ -34,12 +34,14 @@ public final class RequestBudget {
     /**
      * A connection that waits for memory.
      *
-     * @param bytes what he needs, if he is not to overdraw
-     * @param growing whether he may overdraw
+     * @param bytes the memory that it needs to stay within the budget
+     * @param growing true if it may exceed the budget
      */
     private record Waiter(long bytes, boolean growing, Runnable resume) {}
 
-    /** @param capacityBytes more than 0; at least a few of the largest frames, or large ones go one by one */
+    /**
+     * @param capacityBytes must be positive; unless it fits several of the largest frames, those are read one at a time
+     */
     public RequestBudget(long capacityBytes) {
         if (capacityBytes <= 0) {
             throw new IllegalArgumentException("capacity must be positive: " + capacityBytes);
@@ -47,12 +49,14 @@ public final class RequestBudget {
         this.capacityBytes = capacityBytes;
     }
 
-    /** A quarter of what the JVM may use for direct buffers, which the request bytes live in. */
+    /**
+     * Returns a budget of a quarter of the maximum heap size, which is also the JVM's default limit for direct buffers.
+     */
     public static RequestBudget ofThisMachine() {
         return new RequestBudget(Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 4));
     }
 
-    /** Whether a new frame may be read. */
+    /** Returns true if a new frame may be read. */
     boolean hasRoom() {
         return usedBytes.get() < capacityBytes;
     }
@@ -61,7 +65,7 @@ public final class RequestBudget {
         return usedBytes.get();
     }
 
-    /** Whether a connection waits for memory. */
+    /** Returns true while a connection waits for memory. */
     boolean isShort() {
         return waiting;
     }
@@ -70,17 +74,20 @@ public final class RequestBudget {
         return capacityBytes;
     }
 
-    /** Takes {@code bytes} that are in memory already. */
+    /** Charges {@code bytes} that are already in memory. */
     void charge(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
-    /** Takes {@code bytes} for what {@code owner} grows, if there is room or the owner may overdraw. */
+    /**
+     * Reserves {@code bytes} for {@code owner}. Returns false if there is no room and another owner already exceeds the
+     * budget.
+     */
     boolean tryGrow(Object owner, long bytes) {
         return tryGrow(owner, bytes, 0);
     }
 
-    /** The same, leaving {@code spareBytes} for others. */
+    /** Like {@link #tryGrow(Object, long)}, but leaves {@code spareBytes} free for others. */
     boolean tryGrow(Object owner, long bytes, long spareBytes) {
         if (overdraws(owner)) {
             usedBytes.addAndGet(bytes);
@@ -96,7 +103,7 @@ public final class RequestBudget {
         return false;
     }
 
-    /** What {@code owner} grew is whole, or will never be. */
+    /** Ends the right of {@code owner} to exceed the budget, because its frame is complete or abandoned. */
     void frameEnded(Object owner) {
         if (overdraws(owner)) {
             overdrawer.set(null);
@@ -104,21 +111,21 @@ public final class RequestBudget {
         }
     }
 
-    /** Gives back what was taken. */
+    /** Releases charged or reserved bytes. */
     void release(long bytes) {
         usedBytes.addAndGet(-bytes);
         wakeNext();
     }
 
-    /** Runs {@code resume} once, on whichever thread frees memory, when it is worth trying again to read something new. */
+    /** Runs {@code resume} once when there is room for a new frame. It runs on the thread that frees the memory. */
     void awaitRoom(Runnable resume) {
         await(second, new Waiter(1, false, resume));
     }
 
     /**
-     * The same for something that was refused {@code bytes} when it wanted to grow.
+     * Runs {@code resume} once when a failed reservation of {@code bytes} can be retried.
      *
-     * @param urgent whether to wake it before other waiters
+     * @param urgent true to wake this waiter before the others
      */
     void awaitGrowth(boolean urgent, long bytes, Runnable resume) {
         await(urgent ? first : second, new Waiter(bytes, true, resume));
@@ -155,7 +162,7 @@ public final class RequestBudget {
                 && (usedBytes.get() + waiter.bytes() <= capacityBytes || waiter.growing() && overdrawer.get() == null);
     }
 
-    /** Whether {@code owner} has taken more than there was. */
+    /** Returns true if {@code owner} is the one that exceeds the budget. */
     boolean isOverdrawnBy(Object owner) {
         return overdraws(owner);
     }

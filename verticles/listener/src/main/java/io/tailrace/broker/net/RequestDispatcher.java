@@ -25,7 +25,7 @@ import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 /** Parses a frame into a request and calls the handler of its API. One event loop uses it. */
 final class RequestDispatcher {
 
-    /** What stands for the header of a token that came without one. */
+    /** The placeholder header of a raw SASL token. */
     private static final RequestHead BARE_TOKEN = new RequestHead(ApiKeys.SASL_AUTHENTICATE, (short) 0, 0, "");
 
     private final ApiRegistry apis;
@@ -46,30 +46,30 @@ final class RequestDispatcher {
         this.affordableReads = HeapShare.affordableReads(memory.heap());
     }
 
-    /** What a frame on this connection may cost now. */
+    /** Returns the frame limits for the connection's authentication state. */
     FrameLimits limits(ConnectionState connection) {
         return connection.authenticated() ? rules.afterAuthentication() : rules.beforeAuthentication();
     }
 
-    /** The shortest frame that this connection may send now, without its length. */
-    int leastBytes(ConnectionState connection) {
+    /** Returns the minimum size of the connection's next frame, without its length field. */
+    int minFrameBytes(ConnectionState connection) {
         return connection.awaitsBareToken() ? 1 : RequestHead.MIN_BYTES;
     }
 
     /**
-     * Reads a request, which takes what it and its answer will cost of the heap budget; keeps its own reference to {@code frame} if it needs
-     * one. Without a parsed request it is to be answered with {@link #refusal()}: ApiVersions of an unknown version.
+     * Parses a request and reserves heap for it and its response. The result retains {@code frame} if it needs it.
+     * ApiVersions of an unknown version is not parsed, and must be answered with {@link #refusal()}.
      *
-     * @throws NoRoomException there is not enough heap at the moment; nothing was taken, and the frame may be read again
-     * @throws MalformedFrameException if the frame is unreadable, its API is not served or its version does not exist. As in
-     *     Kafka, the connection closes: the client ignored ApiVersions and could not read any response
+     * @throws NoRoomException if there is not enough heap now; nothing was reserved, and the frame may be read again
+     * @throws MalformedFrameException if the frame is unreadable, its API is not served or its version does not exist.
+     *     As in Kafka, the connection closes: the client ignored ApiVersions and could not read any response
      */
     InFlightRequest read(ByteBuf frame, ConnectionState connection) {
         heap.begin();
         try {
             return connection.awaitsBareToken() ? bareToken(frame, connection) : parse(frame, connection);
         } catch (MalformedFrameException | NoRoomException e) {
-            heap.giveBack();
+            heap.cancel();
             throw e;
         }
     }
@@ -99,7 +99,7 @@ final class RequestDispatcher {
         int readCount = Math.min(limits(connection).readCount(), affordableReads);
         GuardedReader reader = new GuardedReader(frame.nioBuffer(), readCount, heap);
         RequestHead head = RequestHead.read(reader);
-        connection.objection(head.api()).ifPresent(why -> {
+        connection.rejectionReason(head.api()).ifPresent(why -> {
             throw new MalformedFrameException(why);
         });
         InFlightRequest request = begin(head, frame, connection);
@@ -114,7 +114,7 @@ final class RequestDispatcher {
                 connection.remember(versions);
             }
         } else if (head.api() == ApiKeys.API_VERSIONS) {
-            heap.giveBack();
+            heap.cancel();
             request.answerAsVersion0();
         } else {
             throw new MalformedFrameException(head.api() + " v" + head.version() + " is not served");
@@ -122,14 +122,20 @@ final class RequestDispatcher {
         return request;
     }
 
-    /** Whether the version is one that exists, of an API that is served, and only that version is not: the one request is refused then. */
+    /**
+     * Returns true if the API is served and this version can be parsed. An unsupported version then fails only its
+     * request.
+     */
     private boolean isReadable(RequestHead head) {
         return apis.find(head.api().id) != null
                 && head.api() != ApiKeys.API_VERSIONS
                 && head.api().isVersionSupported(head.version());
     }
 
-    /** What an answer takes beyond what is in proportion to its request: paid for, unless it is so much that it will be refused. */
+    /**
+     * Reserves and returns the heap that the response needs beyond the request's own reservation. If that can never
+     * fit, the request is rejected.
+     */
     private long answerBytes(InFlightRequest request, ApiMessage message) {
         if (ConnectionState.isSasl(request.head().api())) {
             return 0;
@@ -145,23 +151,25 @@ final class RequestDispatcher {
         return bytes;
     }
 
-    /** A list that was too long once is asked for again all the same: by then there may be less in it. */
+    /**
+     * Estimates the heap for a list response. The estimate is capped, so a list that was too large once is tried again.
+     */
     private long listBytes(ApiKeys api) {
-        long mostBytes = memory.heap().capacityBytes() / 4;
-        return Math.min(mostBytes, memory.responses().expectedHeapBytes(api, mostBytes));
+        long maxBytes = memory.heap().capacityBytes() / 4;
+        return Math.min(maxBytes, memory.responses().expectedHeapBytes(api, maxBytes));
     }
 
-    /** The answer to a request of ApiVersions in a version that does not exist. */
+    /** Returns the response to ApiVersions of an unknown version. */
     ApiMessage refusal() {
         return ApiVersionsApi.unsupportedVersion(apis);
     }
 
-    /** Calls the handler; a handler that throws has failed like any other. */
+    /** Calls the handler. An exception that it throws becomes a failed future. */
     Future<? extends ApiMessage> handle(InFlightRequest request, AbstractRequest parsed, ConnectionState connection) {
         if (request.refusedBytes() > 0) {
             return Future.failedFuture(new PolicyViolationException("the answer would take about "
                     + (request.refusedBytes() >> 20)
-                    + " MiB of heap, which this broker has not: ask for less at once, or give it more"));
+                    + " MiB of heap, more than the broker has: ask for less at once, or raise its heap"));
         }
         RequestHead head = request.head();
         if (!apis.serves(head.api().id, head.version())) {

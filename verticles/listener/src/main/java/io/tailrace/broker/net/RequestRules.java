@@ -8,13 +8,16 @@ import io.tailrace.protocol.FrameLimits;
  *
  * @param beforeAuthentication limits of a frame before the client has logged in
  * @param afterAuthentication limits of a frame after that ({@code socket.request.max.bytes})
- * @param inFlightCount requests of one connection that may be in hand at once, at least 1
- * @param queuedResponseBytes responses not yet taken by the socket, per connection, beyond which no further request is started
+ * @param inFlightCount the maximum number of requests in flight on one connection; at least 1
+ * @param queuedResponseBytes a connection starts no request while its unsent responses exceed this size
  */
 public record RequestRules(
         FrameLimits beforeAuthentication, FrameLimits afterAuthentication, int inFlightCount, int queuedResponseBytes) {
 
-    /** 64 in flight and 1 MiB of responses: enough to keep a socket busy, little enough to multiply by all connections. */
+    /**
+     * Returns limits of 64 requests in flight and 1 MiB of responses. That keeps a socket busy, and is affordable for
+     * all connections.
+     */
     public static RequestRules defaults() {
         return new RequestRules(FrameLimits.beforeAuthentication(), FrameLimits.afterAuthentication(), 64, 1 << 20);
     }

@@ -19,14 +19,14 @@ public interface RequestThrottle {
     int throttleMs(RequestContext context, ApiKeys api, ApiMessage response, Work work);
 
     /**
-     * What a request has cost.
+     * The cost of a request.
      *
-     * @param requestBytes of its frame
-     * @param loopNanos how long its event loop was busy with it
+     * @param requestBytes the size of its frame
+     * @param loopNanos the time that the event loop spent on it
      */
     record Work(int requestBytes, long loopNanos) {}
 
-    /** No quotas. */
+    /** Returns a throttle that enforces no quota. */
     static RequestThrottle none() {
         return (context, api, response, work) -> 0;
     }

@@ -23,12 +23,12 @@ record ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemo
     private static final int CORRELATION_BYTES = 4;
 
     /**
-     * The frame that answers {@code request}; the caller owns it, and with it the records inside.
+     * Encodes the response to {@code request}. The caller owns the result and its records.
      *
-     * <p>An answer that is larger than all that a node may hold becomes one that says so.
+     * <p>A response that exceeds the node's response memory is replaced by an error response.
      *
-     * @throws IllegalStateException if records did not have their declared size, or the request has no error response. The
-     *     records are released then
+     * @throws IllegalStateException if records did not have their declared size, or the request has no error response.
+     *     The records are released then
      */
     EncodedResponse encode(InFlightRequest request, ApiMessage body) {
         if (request.isBareToken()) {
@@ -84,7 +84,7 @@ record ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemo
         return size.sizeExcludingZeroCopy();
     }
 
-    /** What answers a token that came without a request around it: a length and a token. */
+    /** Encodes the response to a raw SASL token: a length and a token. */
     private EncodedResponse bareToken(byte[] token) {
         ByteBuf out = allocator.directBuffer(LENGTH_BYTES + token.length);
         EncodedResponse response = new EncodedResponse(out, files);
@@ -93,7 +93,7 @@ record ResponseEncoder(ByteBufAllocator allocator, FileParts files, ResponseMemo
         return response;
     }
 
-    /** Gives back the records in a response that will not be written. */
+    /** Releases the records of a response that will not be written. */
     static void discard(ApiMessage body, short version) {
         ObjectSerializationCache cache = new ObjectSerializationCache();
         body.addSize(new MessageSizeAccumulator(), cache, version);

@@ -42,12 +42,12 @@ public final class ResponseMemory {
             ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
             ApiKeys.DESCRIBE_DELEGATION_TOKEN);
 
-    /** What an answer takes as objects for each of its bytes: many short strings and numbers. */
+    /** The estimated heap for each encoded byte of a list response, which consists of many small objects. */
     private static final int OBJECT_BYTES = 8;
 
     private static final int UNKNOWN = 0;
 
-    /** By API: encoded bytes of the largest of the latest answers. */
+    /** A decaying maximum of the encoded response size, by API. */
     private final AtomicLongArray listedBytes = new AtomicLongArray(ApiKeys.values().length);
 
     private final long boundBytes;
@@ -80,12 +80,15 @@ public final class ResponseMemory {
         return usedBytes.get() < boundBytes;
     }
 
-    /** Whether one answer of this size may ever be held. */
+    /** Returns true if a response of this size fits the limit at all. */
     boolean canEverHold(long bytes) {
         return bytes <= boundBytes;
     }
 
-    /** An answer of this size was made. One large answer is expected again for a while, as other clients may ask the same. */
+    /**
+     * Records the size of a response. A large size is expected for a while, because other clients may send the same
+     * request.
+     */
     void learn(ApiKeys api, long bytes) {
         if (LISTS.contains(api)) {
             listedBytes.accumulateAndGet(api.ordinal(), bytes, (before, now) -> Math.max(before - before / 8, now + 1));
@@ -93,9 +96,10 @@ public final class ResponseMemory {
     }
 
     /**
-     * The heap that the next answer of this API may take, judged by those before it; 0 if that follows from the request.
+     * Estimates the heap of the next response from earlier ones. Returns 0 for APIs whose response is proportional to
+     * the request.
      *
-     * @param first what to expect as long as there was none
+     * @param first the estimate before the first response
      */
     long expectedHeapBytes(ApiKeys api, long first) {
         long bytes = listedBytes.get(api.ordinal());

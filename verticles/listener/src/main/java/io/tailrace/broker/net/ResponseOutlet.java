@@ -31,14 +31,14 @@ final class ResponseOutlet {
     private final Runnable onDrained;
     private long recordResponseBytes;
     private long heldBytes;
-    private long toldBytes;
+    private long reportedBytes;
     private boolean unflushed;
     private boolean flushScheduled;
 
     /**
-     * @param queuedBytes bound beyond which {@link #hasRoom()} is false
-     * @param isBare whether what is written is all that goes to the socket: no TLS and no WebSocket, which end with words of their own
-     * @param onDrained run when records have been written
+     * @param queuedBytes the size of unsent responses above which {@link #hasRoom()} returns false
+     * @param isBare true without TLS and WebSocket, which both need a closing message
+     * @param onDrained runs when a response with records has been written
      */
     ResponseOutlet(
             ChannelHandlerContext channel, int queuedBytes, ResponseMemory memory, boolean isBare, Runnable onDrained) {
@@ -53,20 +53,20 @@ final class ResponseOutlet {
         channel.channel().config().setWriteBufferWaterMark(new WriteBufferWaterMark(highMark / 2, highMark));
     }
 
-    /** Whether the client reads fast enough for one more response, and the node has memory for it. */
+    /** Returns true if the client reads fast enough for another response, and the node has memory for it. */
     boolean hasRoom() {
         return channel.channel().isWritable()
                 && recordResponseBytes + heldBytes <= queuedBytes
                 && memory.hasRoom()
-                && (toldBytes == 0 || memory.isAmple());
+                && (reportedBytes == 0 || memory.isAmple());
     }
 
-    /** There is a response that waits for earlier ones; {@link #write} follows, or {@link #drop}. */
+    /** Counts a response that waits for earlier ones. Call {@link #write} or {@link #drop} later. */
     void hold(EncodedResponse response) {
         heldBytes += response.memoryBytes();
     }
 
-    /** A response that was held will not be written. */
+    /** Releases a held response that will not be written. */
     void drop(EncodedResponse response) {
         heldBytes -= response.memoryBytes();
         response.release();
@@ -81,7 +81,7 @@ final class ResponseOutlet {
         response.forEachPart(this::writePart);
         if (response.hasRecords()) {
             recordResponseBytes += frameBytes;
-            // Writes complete in order, with success or without: when this one does, all parts before it have.
+            // Writes complete in order, so all earlier parts have succeeded or failed when this one completes.
             ChannelFuture unused = channel.write(Unpooled.EMPTY_BUFFER).addListener(written -> {
                 recordResponseBytes -= frameBytes;
                 response.releaseRecords();
@@ -90,7 +90,7 @@ final class ResponseOutlet {
         }
     }
 
-    /** What the client has not taken, as far as it lies in memory. */
+    /** Returns the bytes in memory that the socket has not sent yet. */
     long pendingBytes() {
         ChannelOutboundBuffer queue = channel.channel().unsafe().outboundBuffer();
         return queue == null ? 0 : queue.totalPendingWriteBytes();
@@ -107,32 +107,32 @@ final class ResponseOutlet {
     /** Reports the current memory use to the node. */
     void settle() {
         long now = heldBytes + pendingBytes();
-        if (now != toldBytes) {
-            memory.change(now - toldBytes);
-            toldBytes = now;
+        if (now != reportedBytes) {
+            memory.change(now - reportedBytes);
+            reportedBytes = now;
         }
     }
 
-    /** The channel is gone, and nothing is held any more. */
+    /** Releases this connection's share of the response memory, after the channel has closed. */
     void close() {
-        memory.change(-toldBytes);
-        toldBytes = 0;
+        memory.change(-reportedBytes);
+        reportedBytes = 0;
     }
 
-    /** Sends what there is, and that nothing more will come. */
+    /** Flushes all responses and closes the outgoing direction. */
     void end() {
         flush();
         if (isBare && channel.channel() instanceof DuplexChannel duplex) {
             ChannelFuture unused = duplex.shutdownOutput();
         } else {
-            // Not the channel's own close, by which Vert.x would wait for the other end's goodbye.
+            // This bypasses Vert.x's close, which would wait for the peer's closing message.
             ChannelFuture unused = channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> {
                 ChannelFuture unusedToo = channel.close();
             });
         }
     }
 
-    /** A failure comes back as an exception of the pipeline, which closes the connection. */
+    /** Writes one part. A failure reaches the pipeline's exception handler, which closes the connection. */
     private void writePart(Object part) {
         ChannelFuture unused = channel.write(part, channel.voidPromise());
     }

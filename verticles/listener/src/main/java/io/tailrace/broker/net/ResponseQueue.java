@@ -17,17 +17,17 @@ final class ResponseQueue<R> {
     private final ArrayDeque<R> inFlight = new ArrayDeque<>();
     private final Predicate<R> finished;
 
-    /** @param finished whether the response of a request is there */
+    /** @param finished returns true if the response of a request is ready */
     ResponseQueue(Predicate<R> finished) {
         this.finished = finished;
     }
 
-    /** A request was started; the order of these calls is the order of the responses. */
+    /** Adds a started request. Responses are sent in the order of these calls. */
     void add(R request) {
         inFlight.add(request);
     }
 
-    /** Gives out, in order, all finished requests that wait for no earlier one. */
+    /** Removes the finished requests at the head of the queue, and passes them to {@code out} in order. */
     void drainTo(Consumer<R> out) {
         for (R head = inFlight.peek(); head != null && finished.test(head); head = inFlight.peek()) {
             inFlight.remove();
@@ -42,7 +42,7 @@ final class ResponseQueue<R> {
         }
     }
 
-    /** Looks at all requests in hand, in order. */
+    /** Visits all requests in flight, in order. */
     void forEach(Consumer<R> look) {
         inFlight.forEach(look);
     }

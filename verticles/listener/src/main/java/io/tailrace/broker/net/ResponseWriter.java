@@ -73,7 +73,7 @@ record ResponseWriter(ByteBuf out, EncodedResponse response) implements Writable
     @Override
     public void writeRecords(BaseRecords records) {
         if (records instanceof SlicedRecords sliced) {
-            response.weave(sliced);
+            response.insert(sliced);
         } else if (records instanceof MemoryRecords memory) {
             out.writeBytes(memory.buffer().duplicate());
         } else {

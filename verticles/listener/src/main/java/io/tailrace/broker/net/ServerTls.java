@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a listener encrypts.
+ * The TLS settings of a listener.
  *
  * @param trusted the trusted certificates; absent for the JVM's defaults
  * @param protocols versions of TLS
@@ -23,7 +23,7 @@ public record ServerTls(
         Set<String> protocols,
         Set<String> cipherSuites) {
 
-    /** The same as Vert.x has it for servers that are open already. */
+    /** Returns these settings in the form that updates a running Vert.x server. */
     public ServerSSLOptions toOptions() {
         ServerSSLOptions options = new ServerSSLOptions().setClientAuth(clientAuth);
         options.setKeyCertOptions(keys).setEnabledSecureTransportProtocols(protocols);

@@ -5,17 +5,17 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * Where {@link SlicedRecords} puts its parts, in the order in which they shall reach the socket. Nothing is copied: what is handed over stays
- * the property of the records, and must not change until {@link SlicedRecords#release()}.
+ * Receives the parts of {@link SlicedRecords} in the order in which they are sent. Nothing is copied: the records still
+ * own each part, which must not change until {@link SlicedRecords#release()}.
  */
 public interface SliceSink {
 
-    /** The remaining bytes of {@code part}; direct memory goes to the socket as it is. The position of {@code part} is left alone. */
+    /** Adds the remaining bytes of {@code part} without changing its position. Direct memory is sent without a copy. */
     void bytes(ByteBuffer part);
 
     /**
-     * {@code count} bytes of a file from {@code position} on, by sendfile where the socket allows. The channel is never closed by the
-     * listener. A file that turns out shorter than promised costs the connection: the frame's length is already on the wire.
+     * Adds a range of a file, which is sent by sendfile where possible. The listener never closes the file. If the file
+     * is too short, the connection closes, because the frame's length has already been sent.
      */
     void file(FileChannel file, long position, long count);
 }

@@ -16,17 +16,17 @@ import org.apache.kafka.common.record.internal.RecordsSend;
  */
 public interface SlicedRecords extends BaseRecords {
 
-    /** Length in bytes; must equal the sum of what {@link #writeTo} hands over. */
+    /** Returns the size, which must equal the sum of the parts that {@link #writeTo} provides. */
     @Override
     int sizeInBytes();
 
-    /** Hands over all parts; called at most once. */
+    /** Passes all parts to the sink. It is called at most once. */
     void writeTo(SliceSink sink);
 
-    /** Gives back whatever keeps the parts alive. Idempotent implementations are welcome, but it is called once. */
+    /** Releases the resources behind the parts. It is called exactly once. */
     void release();
 
-    /** Kafka's own way to send records, which this listener does not use. */
+    /** Not supported, because this listener does not use Kafka's {@code Send} classes. */
     @Override
     default RecordsSend<? extends BaseRecords> toSend() {
         throw new UnsupportedOperationException("sliced records are written by the listener");

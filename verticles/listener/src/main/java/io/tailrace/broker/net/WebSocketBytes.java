@@ -11,10 +11,11 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 
 /**
- * Lets a stream of bytes go through a WebSocket: what comes in binary messages is passed on, what is written becomes binary messages.
+ * Carries a byte stream over a WebSocket. It unwraps incoming binary messages, and wraps each write in a binary
+ * message.
  *
- * <p>A server does not mask (RFC 6455, section 5.1), so what is written is not touched: a header goes before it, and a region of a file still
- * leaves by sendfile. One event loop.
+ * <p>A server does not mask its frames (RFC 6455, section 5.1), so a write only gets a header, and a file region still
+ * leaves by sendfile. Only one event loop uses it.
  */
 final class WebSocketBytes extends ChannelDuplexHandler {
 
@@ -24,7 +25,7 @@ final class WebSocketBytes extends ChannelDuplexHandler {
     private static final int SHORT_LENGTH = 125;
     private static final int TWO_BYTES = 126;
     private static final int EIGHT_BYTES = 127;
-    private static final int LONGEST_HEADER = 10;
+    private static final int MAX_HEADER_BYTES = 10;
     private static final int GOING_AWAY = 1001;
 
     private final WebSocketReader reader = new WebSocketReader();
@@ -52,7 +53,7 @@ final class WebSocketBytes extends ChannelDuplexHandler {
             bytes.release();
         }
         byte[] ping = reader.takePing();
-        // Of several pings the newest need be answered; of one that does not listen, none.
+        // Only the newest ping needs a pong. A client that is not reading gets none.
         if (ping != null && channel.channel().isWritable() && !ended) {
             ByteBuf pong = header(channel, FINAL_PONG, ping.length).writeBytes(ping);
             ChannelFuture unused = channel.writeAndFlush(pong, channel.voidPromise());
@@ -66,7 +67,7 @@ final class WebSocketBytes extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
         if (message instanceof WebSocketFrame) {
-            // Vert.x stops and says goodbye; it would wait for an answer that is not heard any more.
+            // Vert.x sends a close frame when it stops, and would wait for a reply that no longer reaches it.
             ReferenceCountUtil.release(message);
             promise.trySuccess();
             close(channel, channel.newPromise());
@@ -86,14 +87,14 @@ final class WebSocketBytes extends ChannelDuplexHandler {
     public void close(ChannelHandlerContext channel, ChannelPromise promise) {
         if (!ended) {
             ended = true;
-            ByteBuf farewell = header(channel, FINAL_CLOSE, Short.BYTES).writeShort(code);
-            ChannelFuture unused = channel.writeAndFlush(farewell, channel.voidPromise());
+            ByteBuf closeFrame = header(channel, FINAL_CLOSE, Short.BYTES).writeShort(code);
+            ChannelFuture unused = channel.writeAndFlush(closeFrame, channel.voidPromise());
         }
         ChannelFuture unused = channel.close(promise);
     }
 
     private static ByteBuf header(ChannelHandlerContext channel, int kind, long length) {
-        ByteBuf out = channel.alloc().directBuffer(LONGEST_HEADER + (kind == FINAL_BINARY ? 0 : (int) length));
+        ByteBuf out = channel.alloc().directBuffer(MAX_HEADER_BYTES + (kind == FINAL_BINARY ? 0 : (int) length));
         out.writeByte(kind);
         if (length <= SHORT_LENGTH) {
             out.writeByte((int) length);

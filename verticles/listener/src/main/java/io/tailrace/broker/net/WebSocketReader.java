@@ -7,10 +7,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the payload out of the frames of a client's WebSocket (RFC 6455, section 5): the binary messages as one stream, in which neither their
- * boundaries nor those of their fragments mean anything. A frame may have any length, since nothing of it is kept.
+ * Extracts the payload from a client's WebSocket frames (RFC 6455, section 5). Binary messages form one byte stream,
+ * whatever their boundaries and fragments. A frame may have any length, because none is buffered.
  *
- * <p>Pure but for the buffers it is given; one event loop.
+ * <p>It does no I/O, and is not thread-safe.
  */
 final class WebSocketReader {
 
@@ -27,15 +27,15 @@ final class WebSocketReader {
     private static final int CLOSE = 8;
     private static final int PING = 9;
     private static final int PONG = 10;
-    private static final int MOST_CONTROL_BYTES = 125;
-    private static final int SHORTEST_HEADER = 2;
+    private static final int MAX_CONTROL_BYTES = 125;
+    private static final int MIN_HEADER_BYTES = 2;
     private static final int MASK_BYTES = 4;
 
-    private final byte[] header = new byte[SHORTEST_HEADER + Long.BYTES + MASK_BYTES];
+    private final byte[] header = new byte[MIN_HEADER_BYTES + Long.BYTES + MASK_BYTES];
     private int headerBytes;
-    private int headerLength = SHORTEST_HEADER;
+    private int headerLength = MIN_HEADER_BYTES;
 
-    /** Of the payload of the frame at hand; its header is complete. */
+    /** True after a frame's header is complete, until the end of its payload. */
     private boolean inPayload;
 
     private long leftBytes;
@@ -46,7 +46,7 @@ final class WebSocketReader {
     private byte @Nullable [] ping;
     private int closeCode;
 
-    /** Something that no client may send. */
+    /** A violation of the WebSocket protocol. */
     static final class Fault extends ProtocolException {
 
         private final int code;
@@ -56,16 +56,16 @@ final class WebSocketReader {
             this.code = code;
         }
 
-        /** For the closing frame. */
+        /** Returns the status code for the close frame. */
         int code() {
             return code;
         }
     }
 
     /**
-     * Reads what the socket brought, and leaves in {@code bytes} the payload of binary messages, unmasked in place.
+     * Parses {@code bytes} in place. Afterwards the buffer holds only the unmasked payload of binary messages.
      *
-     * @throws Fault if the client does not keep to the protocol, or sends text
+     * @throws Fault if the client violates the protocol, or sends text
      */
     void read(ByteBuf bytes) throws Fault {
         int start = bytes.readerIndex();
@@ -98,14 +98,14 @@ final class WebSocketReader {
         bytes.setIndex(start, to);
     }
 
-    /** What a ping carried that has not been answered: the newest; null if there is none. */
+    /** Returns the payload of the newest unanswered ping, or null. */
     byte @Nullable [] takePing() {
         byte[] taken = ping;
         ping = null;
         return taken;
     }
 
-    /** The code to answer a closing frame with; 0 while none has come. */
+    /** Returns the status code for the reply to a close frame, or 0 if none has arrived. */
     int closeCode() {
         return closeCode;
     }
@@ -113,18 +113,18 @@ final class WebSocketReader {
     private void onHeader() throws Fault {
         int length = header[1] & ~MASKED & 0xFF;
         int extended = length == 126 ? Short.BYTES : length == 127 ? Long.BYTES : 0;
-        if (headerBytes == SHORTEST_HEADER) {
+        if (headerBytes == MIN_HEADER_BYTES) {
             check(header[0] & 0xFF, (header[1] & MASKED) != 0, length);
-            headerLength = SHORTEST_HEADER + extended + MASK_BYTES;
+            headerLength = MIN_HEADER_BYTES + extended + MASK_BYTES;
             return;
         }
-        leftBytes = extended == 0 ? length : bigEndian(SHORTEST_HEADER, extended);
+        leftBytes = extended == 0 ? length : bigEndian(MIN_HEADER_BYTES, extended);
         if (leftBytes < 0) {
             throw new Fault(PROTOCOL_ERROR, "a frame of a negative length");
         }
         mask = (int) bigEndian(headerLength - MASK_BYTES, MASK_BYTES);
         headerBytes = 0;
-        headerLength = SHORTEST_HEADER;
+        headerLength = MIN_HEADER_BYTES;
         inPayload = true;
         if (leftBytes == 0) {
             onEnd();
@@ -138,7 +138,7 @@ final class WebSocketReader {
         if ((first & RESERVED) != 0 || !masked || kind > PONG || kind > BINARY && kind < CLOSE) {
             throw new Fault(PROTOCOL_ERROR, "a frame that no client may send");
         }
-        if (control && (!last || length > MOST_CONTROL_BYTES)) {
+        if (control && (!last || length > MAX_CONTROL_BYTES)) {
             throw new Fault(PROTOCOL_ERROR, "a control frame that is too long or in fragments");
         }
         if (kind == TEXT) {
@@ -160,7 +160,7 @@ final class WebSocketReader {
         return value;
     }
 
-    /** Moves {@code count} bytes from where the buffer is read to {@code to}, which is not behind that, and unmasks them. */
+    /** Unmasks {@code count} bytes at the reader index and moves them to {@code to}, which is not above that index. */
     private void unmask(ByteBuf bytes, int to, int count) {
         int from = bytes.readerIndex();
         int i = 0;

@@ -41,11 +41,11 @@ public final class ApiRegistry {
     }
 
     /**
-     * A registry of {@code apis} and of ApiVersions, which it brings itself.
+     * Returns a registry of {@code apis} plus ApiVersions.
      *
-     * @param features asked for at each ApiVersions request; must answer at once, on any thread
-     * @param identity likewise
-     * @throws IllegalArgumentException two handlers have the same key
+     * @param features called for each ApiVersions request, on any thread; must not block
+     * @param identity called like {@code features}
+     * @throws IllegalArgumentException if two handlers have the same key
      */
     public static ApiRegistry of(
             List<? extends KafkaApi<?>> apis, Supplier<BrokerFeatures> features, Supplier<NodeIdentity> identity) {
@@ -53,7 +53,7 @@ public final class ApiRegistry {
     }
 
     /**
-     * As above, for APIs that tie something to connections.
+     * Returns a registry for APIs that keep state for each connection.
      *
      * @param closings receives the id of each closed connection, on its event loop, after its last request was started
      */
@@ -65,17 +65,17 @@ public final class ApiRegistry {
         return new ApiRegistry(List.copyOf(apis), features, identity, closings);
     }
 
-    /** A connection is no more. */
+    /** Notifies the APIs that a connection has closed. */
     public void connectionClosed(long connectionId) {
         closings.accept(connectionId);
     }
 
-    /** The handler of {@code apiKey}; null when none is registered. */
+    /** Returns the handler of {@code apiKey}, or null if none is registered. */
     public @Nullable KafkaApi<?> find(short apiKey) {
         return apiKey >= 0 && apiKey < byKey.length ? byKey[apiKey] : null;
     }
 
-    /** Whether a request of this key and version is answered; a version may be advertised and refused all the same (Produce 0 to 2). */
+    /** Returns true if this API and version are served. Produce 0 to 2 are advertised, but not served. */
     public boolean serves(short apiKey, short version) {
         KafkaApi<?> api = find(apiKey);
         return api != null && version >= api.lowestVersion() && version <= api.highestVersion();

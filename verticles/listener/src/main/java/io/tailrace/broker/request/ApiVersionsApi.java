@@ -29,7 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 public final class ApiVersionsApi implements KafkaApi<ApiVersionsRequestData> {
 
-    /** KIP-511: what a client may call itself, so that the name can stand in a metric. */
+    /** The valid form of a client's software name and version (KIP-511). They can appear in metrics. */
     private static final Pattern SOFTWARE = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
 
     private final ApiRegistry registry;
@@ -56,7 +56,7 @@ public final class ApiVersionsApi implements KafkaApi<ApiVersionsRequestData> {
         if (version >= 3 && !isSoftware(request.clientSoftwareName(), request.clientSoftwareVersion())) {
             return new ApiVersionsResponseData().setErrorCode(Errors.INVALID_REQUEST.code());
         }
-        if (meansAnother(request)) {
+        if (expectsAnotherNode(request)) {
             return new ApiVersionsResponseData().setErrorCode(Errors.REBOOTSTRAP_REQUIRED.code());
         }
         BrokerFeatures known = features.get();
@@ -67,7 +67,7 @@ public final class ApiVersionsApi implements KafkaApi<ApiVersionsRequestData> {
                 .setFinalizedFeaturesEpoch(known.finalizedEpoch());
     }
 
-    private boolean meansAnother(ApiVersionsRequestData request) {
+    private boolean expectsAnotherNode(ApiVersionsRequestData request) {
         if (request.clusterId() == null || request.nodeId() < 0) {
             return false;
         }
@@ -75,7 +75,7 @@ public final class ApiVersionsApi implements KafkaApi<ApiVersionsRequestData> {
         return !request.clusterId().equals(self.clusterId()) || request.nodeId() != self.nodeId();
     }
 
-    /** What a request of an unknown version gets, to be written as version 0. */
+    /** Returns the response to a request of an unknown version. It must be encoded as version 0. */
     public static ApiVersionsResponseData unsupportedVersion(ApiRegistry registry) {
         ApiVersionCollection own = new ApiVersionCollection(1);
         KafkaApi<?> api = registry.find(ApiKeys.API_VERSIONS.id);

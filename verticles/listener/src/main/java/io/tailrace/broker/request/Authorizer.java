@@ -13,21 +13,21 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public interface Authorizer {
 
     /**
-     * Whether {@code principal}, coming from {@code host}, may do {@code operation} on the resource.
+     * Returns true if {@code principal}, connected from {@code host}, may perform {@code operation} on the resource.
      *
      * @param resource topic, group or transactional id; {@code kafka-cluster} for the cluster
      */
     boolean allows(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type, String resource);
 
     /**
-     * Whether {@code principal} may do {@code operation} on any resource of a type, whether there is one yet or not (KIP-679). An authorizer
-     * that treats all names alike need not say more than this.
+     * Returns true if {@code principal} may perform {@code operation} on at least one resource of a type, which need
+     * not exist (KIP-679). The default suits an authorizer that treats all names alike.
      */
     default boolean allowsOnAny(KafkaPrincipal principal, String host, AclOperation operation, ResourceType type) {
         return allows(principal, host, operation, type, "any");
     }
 
-    /** Everyone may do everything: the rule until access control lists are configured. */
+    /** Returns an authorizer that allows everything. It applies unless ACLs are configured. */
     static Authorizer allowAll() {
         return (principal, host, operation, type, resource) -> true;
     }
@@ -42,10 +42,7 @@ public interface Authorizer {
         return allowsOnAny(context.principal(), context.remote().getAddress().getHostAddress(), operation, type);
     }
 
-    /**
-     * As {@link #allows(RequestContext, AclOperation, ResourceType, String)}, where a denial rejects no request: it only filters
-     * a list, or another permission is enough.
-     */
+    /** Checks a permission whose denial rejects no request: it only filters a list, or another permission is enough. */
     default boolean has(RequestContext context, AclOperation operation, ResourceType type, String resource) {
         return allows(context.principal(), context.remote().getAddress().getHostAddress(), operation, type, resource);
     }

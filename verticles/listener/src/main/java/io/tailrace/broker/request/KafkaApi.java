@@ -20,20 +20,20 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 public interface KafkaApi<Q extends ApiMessage> {
 
-    /** Which API this is. Registering the handler is what makes the broker advertise the API. */
+    /** Returns the API's key. The broker advertises every registered API. */
     ApiKeys key();
 
-    /** Whether ApiVersions lists the API at the moment. It is served in any case, for clients that have seen it in the list. */
+    /** Returns true if ApiVersions currently lists the API. It is served either way, because clients cache the list. */
     default boolean isAdvertised() {
         return true;
     }
 
-    /** Lowest version advertised; a lower one is refused with UNSUPPORTED_VERSION. */
+    /** Returns the lowest version. A lower one gets UNSUPPORTED_VERSION. */
     default short lowestVersion() {
         return key().oldestVersion();
     }
 
-    /** Highest version advertised; unstable versions are never included unless a handler says so. */
+    /** Returns the highest version. The default excludes unstable versions. */
     default short highestVersion() {
         return key().latestVersion(false);
     }
@@ -48,9 +48,9 @@ public interface KafkaApi<Q extends ApiMessage> {
     }
 
     /**
-     * Answers one request.
+     * Handles one request.
      *
-     * @return the response; {@link Responses#none()} where the protocol wants silence (Produce with acks=0)
+     * @return the response, or {@link Responses#none()} if the request gets none (Produce with acks=0)
      */
     Future<? extends ApiMessage> handle(RequestContext context, Q request);
 }

@@ -14,7 +14,7 @@ public final class LongPoll {
     private @Nullable Runnable answerNow;
     private boolean ended;
 
-    /** Runs {@code answer} once when waiting has become pointless; now, if it has already. */
+    /** Runs {@code answer} once when the poll must end, or at once if it has already ended. */
     public void onEnd(Runnable answer) {
         if (ended) {
             answer.run();
@@ -23,7 +23,7 @@ public final class LongPoll {
         }
     }
 
-    /** There is no point in waiting any longer. */
+    /** Ends the poll early. */
     public void end() {
         ended = true;
         Runnable waiting = answerNow;

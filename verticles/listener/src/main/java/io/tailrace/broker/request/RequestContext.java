@@ -12,7 +12,7 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * @param listener the name of the listener that took the connection, as in {@code listeners}
  * @param clientId as sent; empty if null
  * @param clientSoftwareName from ApiVersions v3+, else {@code "unknown"}
- * @param dialled the address of ours that the client reached
+ * @param dialled the local address that the client connected to
  * @param receivedMs when the whole request had arrived, milliseconds since the epoch
  * @param context the Vert.x context of the connection
  * @param longPoll signals a waiting handler to respond now

@@ -34,23 +34,26 @@ public final class Responses {
         THROTTLE_TIME.get(response.getClass()).filter(any -> !isNone(response)).ifPresent(setter -> {
             try {
                 Object unused = setter.invoke(response, waitMs);
-            } catch (Throwable impossible) { // a generated setter of a number
+            } catch (Throwable impossible) { // a generated setter of an int throws nothing
                 throw new IllegalStateException(impossible);
             }
         });
     }
 
-    /** The answer to a request that gets none: the listener writes nothing and goes on with the next request of the connection. */
+    /**
+     * Returns the marker for a request that gets no response. The listener writes nothing, and continues with the next
+     * request.
+     */
     public static ApiMessage none() {
         return NONE;
     }
 
-    /** As {@link #none()}, when already known. */
+    /** Returns a completed future of {@link #none()}. */
     public static Future<ApiMessage> silence() {
         return Future.succeededFuture(NONE);
     }
 
-    /** Whether this is {@link #none()}; compared by identity. */
+    /** Returns true if {@code response} is the marker {@link #none()}. */
     @SuppressWarnings("ReferenceEquality")
     public static boolean isNone(ApiMessage response) {
         return response == NONE;

@@ -37,7 +37,7 @@ final class HeapShareTest {
         one.payAnswer(20 * MIB);
         two.begin();
         assertThatThrownBy(() -> two.payAnswer(7 * MIB)).isInstanceOf(NoRoomException.class);
-        two.giveBack();
+        two.cancel();
 
         assertThat(heap.usedBytes()).isLessThan(21 * MIB);
     }
@@ -59,7 +59,7 @@ final class HeapShareTest {
         one.payAnswer(5 * MIB);
         two.begin();
         two.payAnswer(4 * MIB); // more than large requests may take: the one exception
-        two.giveBack();
+        two.cancel();
         three.begin();
 
         assertThat(three.grants(512)).isTrue();
@@ -72,7 +72,7 @@ final class HeapShareTest {
         long taken = one.handOver(0, 20 * MIB);
         two.begin();
         assertThatThrownBy(() -> two.payAnswer(3 * MIB)).isInstanceOf(NoRoomException.class);
-        two.giveBack();
+        two.cancel();
         two.await(() -> woken.add("two"));
         assertThat(woken).isEmpty();
 

@@ -359,6 +359,6 @@ public final class DirectMembership implements ClusterManager {
     }
 
     private static IllegalStateException notYet() {
-        return new IllegalStateException("this node is no member of Hazelcast at the moment");
+        return new IllegalStateException("this node is currently not a member of Hazelcast");
     }
 }

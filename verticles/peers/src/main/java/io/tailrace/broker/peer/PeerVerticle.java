@@ -392,7 +392,7 @@ public final class PeerVerticle extends VerticleBase {
 
         private void answered(Buffer frame) {
             if (frame.length() < 9) {
-                broken(to + " answers with nonsense", null);
+                broken(to + " sent a malformed response", null);
                 return;
             }
             Waiting asked = waiting.remove(frame.getLong(0));
