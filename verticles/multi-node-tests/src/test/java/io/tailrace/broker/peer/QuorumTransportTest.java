@@ -214,7 +214,7 @@ class QuorumTransportTest {
     void requestsBeyondTheBoundAreRefusedWithTheReason() throws Exception {
         int port = FreePorts.one();
         CountDownLatch disk = new CountDownLatch(1);
-        CountDownLatch waiting = new CountDownLatch(QuorumTransport.THREADS_MAX);
+        CountDownLatch waiting = new CountDownLatch(QuorumTransport.MAX_THREADS);
         transport(port).start((kind, request) -> {
             waiting.countDown();
             await(disk);
@@ -222,14 +222,14 @@ class QuorumTransportTest {
         });
         QuorumTransport asks = transport();
         String address = "127.0.0.1:" + port;
-        for (int i = 0; i < QuorumTransport.THREADS_MAX; i++) {
+        for (int i = 0; i < QuorumTransport.MAX_THREADS; i++) {
             later(() -> asks.call(7, address, Kind.INSTALL_SNAPSHOT, new byte[1]));
         }
         await(waiting);
         assertThatThrownBy(() -> asks.call(7, address, Kind.APPEND_ENTRIES, new byte[1]))
                 .isInstanceOf(IOException.class)
                 .cause()
-                .hasMessageContaining(QuorumTransport.THREADS_MAX + " requests");
+                .hasMessageContaining(QuorumTransport.MAX_THREADS + " requests");
         disk.countDown();
     }
 

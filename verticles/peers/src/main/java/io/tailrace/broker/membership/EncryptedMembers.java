@@ -29,7 +29,7 @@ final class EncryptedMembers extends DefaultNodeContext {
 
     private static final Logger LOG = LoggerFactory.getLogger(EncryptedMembers.class);
 
-    /** Room for a TLS record and then some. */
+    /** Holds one TLS record, with room to spare. */
     private static final int BUFFER_BYTES = 32 * 1024;
 
     private final NodeTls tls;
@@ -51,28 +51,28 @@ final class EncryptedMembers extends DefaultNodeContext {
         };
     }
 
-    /** Of a connection that this node has made, on a thread that has just waited for it. */
+    /** Sets up a new channel. For an outgoing one it may block, on the thread that has just connected it. */
     private void initialize(Channel channel, ChannelInitializer hazelcast) throws Exception {
-        MemberTlsTunnel line = channel.isClientMode()
+        MemberTlsTunnel tunnel = channel.isClientMode()
                 ? MemberTlsTunnel.dialled(
                         tls, channel.remoteSocketAddress() instanceof InetSocketAddress to && older.isOlder(to))
                 : MemberTlsTunnel.accepted(tls);
         if (!channel.isClientMode()) {
-            CompletableFuture.delayedExecutor(NodeTls.PATIENCE_MS, TimeUnit.MILLISECONDS)
-                    .execute(() -> refuseUnlessProved(channel, line));
+            CompletableFuture.delayedExecutor(NodeTls.HANDSHAKE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .execute(() -> refuseUnlessProved(channel, tunnel));
         }
-        channel.inboundPipeline().addLast(new Reading(line));
+        channel.inboundPipeline().addLast(new Reading(tunnel));
         hazelcast.initChannel(channel);
-        channel.outboundPipeline().addLast(new Writing(line));
+        channel.outboundPipeline().addLast(new Writing(tunnel));
     }
 
     private final class Reading extends InboundHandler<ByteBuffer, ByteBuffer> {
 
-        private final MemberTlsTunnel line;
+        private final MemberTlsTunnel tunnel;
         private boolean asked;
 
-        Reading(MemberTlsTunnel line) {
-            this.line = line;
+        Reading(MemberTlsTunnel tunnel) {
+            this.tunnel = tunnel;
         }
 
         @Override
@@ -84,12 +84,12 @@ final class EncryptedMembers extends DefaultNodeContext {
         public HandlerStatus onRead() throws IOException {
             src.flip();
             try {
-                HandlerStatus status = line.read(src, dst);
-                if (line.isHeld()) {
+                HandlerStatus status = tunnel.read(src, dst);
+                if (tunnel.isHeld()) {
                     ask();
                     return HandlerStatus.BLOCKED;
                 }
-                if (line.hasToWrite()) {
+                if (tunnel.hasToWrite()) {
                     channel.outboundPipeline().wakeup();
                 }
                 return status;
@@ -108,7 +108,7 @@ final class EncryptedMembers extends DefaultNodeContext {
             asked = true;
             older.isOneThere(isThere -> {
                 if (isThere) {
-                    line.letIn();
+                    tunnel.letIn();
                     channel.inboundPipeline().wakeup();
                     channel.outboundPipeline().wakeup();
                 } else {
@@ -119,8 +119,8 @@ final class EncryptedMembers extends DefaultNodeContext {
         }
     }
 
-    private static void refuseUnlessProved(Channel channel, MemberTlsTunnel line) {
-        if (!channel.isClosed() && !line.isProved()) {
+    private static void refuseUnlessProved(Channel channel, MemberTlsTunnel tunnel) {
+        if (!channel.isClosed() && !tunnel.isProved()) {
             refuse(channel, "it does not prove in time that it is a node");
             close(channel);
         }
@@ -146,10 +146,10 @@ final class EncryptedMembers extends DefaultNodeContext {
 
     private static final class Writing extends OutboundHandler<ByteBuffer, ByteBuffer> {
 
-        private final MemberTlsTunnel line;
+        private final MemberTlsTunnel tunnel;
 
-        Writing(MemberTlsTunnel line) {
-            this.line = line;
+        Writing(MemberTlsTunnel tunnel) {
+            this.tunnel = tunnel;
         }
 
         @Override
@@ -161,8 +161,8 @@ final class EncryptedMembers extends DefaultNodeContext {
         public HandlerStatus onWrite() throws IOException {
             dst.compact();
             try {
-                HandlerStatus status = line.write(src, dst);
-                if (line.hasToRead()) {
+                HandlerStatus status = tunnel.write(src, dst);
+                if (tunnel.hasToRead()) {
                     channel.inboundPipeline().wakeup();
                 }
                 return status;

@@ -6,8 +6,8 @@ import com.hazelcast.core.LifecycleEvent.LifecycleState;
 import com.hazelcast.core.LifecycleListener;
 
 /**
- * Notices that Hazelcast has ended its member by itself. It does so when a member that was an island is to join the others again, and cannot in
- * time: for instance while one of them hangs. A member that is shut down by its node is not merging.
+ * Detects that Hazelcast has shut its member down after a failed split-brain merge. A merge fails if it takes too long,
+ * for example while another member hangs. A shutdown by the node itself is not reported.
  */
 public final class FailedMerge implements LifecycleListener {
 

@@ -23,21 +23,22 @@ import java.net.UnknownHostException;
 import java.util.function.IntConsumer;
 
 /**
- * Hazelcast's configuration for the membership, made in code: nothing is read from a file or the class path, and everything that is not
- * membership is off. The community edition has neither TLS nor authentication: {@link EncryptedMembers} lets only nodes reach it.
+ * Configures Hazelcast in code. It reads no file, and all features except membership are off. The community edition has
+ * neither TLS nor authentication: {@link EncryptedMembers} lets only nodes reach it.
  *
- * <p>A member that dies is missed after half a second (its connections break), one that hangs after {@link #SILENCE_S}. Both are hints.
+ * <p>Hazelcast reports a dead member after half a second, because its connections break, and a hung one after
+ * {@link #SUSPECT_TIMEOUT_S}. Both reports are only hints.
  */
 public final class HazelcastMembership {
 
     /**
-     * The controller's own messages detect a hung process much earlier. A node that Hazelcast removes is unreachable on the event bus until it
-     * rejoins, so this timeout is longer than most pauses.
+     * The controller's own messages detect a hung process much earlier. This timeout is longer than most pauses, so
+     * that a paused member need not rejoin.
      */
-    static final int SILENCE_S = 25;
+    static final int SUSPECT_TIMEOUT_S = 25;
 
     /** If the oldest member hangs, a joining node must wait until the others have removed it. */
-    private static final int JOIN_S = 60;
+    private static final int JOIN_TIMEOUT_S = 60;
 
     /** Each heartbeat wakes six threads of the receiving member. */
     private static final int HEARTBEAT_S = 5;
@@ -52,7 +53,8 @@ public final class HazelcastMembership {
     private HazelcastMembership() {}
 
     /**
-     * @param lost gets the id of each node that has left or is missed, on a thread of Hazelcast that must not be blocked
+     * @param lost receives the id of each node that has left or is suspected; it runs on a Hazelcast thread and must
+     *     not block
      */
     public static Config configure(MembershipConfig membership, IntConsumer lost) {
         Config config = new Config();
@@ -64,7 +66,7 @@ public final class HazelcastMembership {
         properties(membership, config);
         network(membership, config.getAdvancedNetworkConfig());
         config.getJetConfig().setEnabled(false);
-        // Nothing is copied that way; looked at once a second by default.
+        // No CRDT is used, but their replication runs once a second by default.
         config.setCRDTReplicationConfig(new CRDTReplicationConfig().setReplicationPeriodMillis(NEVER_MS));
         config.getMetricsConfig().setEnabled(false);
         config.getMultiMapConfigs()
@@ -80,7 +82,7 @@ public final class HazelcastMembership {
         return config;
     }
 
-    /** Finds the other members, or begins if there are none. Blocks for seconds. */
+    /** Joins the other members, or starts alone if there are none. Blocks for several seconds. */
     public static HazelcastInstance join(Config config, NodeTls tls, OlderNodes older) {
         return tls.isOn()
                 ? HazelcastInstanceFactory.newHazelcastInstance(
@@ -91,13 +93,13 @@ public final class HazelcastMembership {
     private static void properties(MembershipConfig membership, Config config) {
         config.setProperty(ClusterProperty.PHONE_HOME_ENABLED.getName(), "false");
         config.setProperty(ClusterProperty.SHUTDOWNHOOK_ENABLED.getName(), "false");
-        // The cluster's name is in the details, and is not for logs.
+        // The details include the cluster name, which is derived from the secret.
         config.setProperty(ClusterProperty.LOGGING_ENABLE_DETAILS.getName(), "false");
         config.setProperty(ClusterProperty.LOGGING_TYPE.getName(), "slf4j");
         config.setProperty(ClusterProperty.WAIT_SECONDS_BEFORE_JOIN.getName(), "0");
-        config.setProperty(ClusterProperty.MAX_JOIN_SECONDS.getName(), Integer.toString(JOIN_S));
+        config.setProperty(ClusterProperty.MAX_JOIN_SECONDS.getName(), Integer.toString(JOIN_TIMEOUT_S));
         config.setProperty(ClusterProperty.HEARTBEAT_INTERVAL_SECONDS.getName(), Integer.toString(HEARTBEAT_S));
-        config.setProperty(ClusterProperty.MAX_NO_HEARTBEAT_SECONDS.getName(), Integer.toString(SILENCE_S));
+        config.setProperty(ClusterProperty.MAX_NO_HEARTBEAT_SECONDS.getName(), Integer.toString(SUSPECT_TIMEOUT_S));
         // The target of a split-brain merge may hang by then.
         config.setProperty(ClusterProperty.MAX_JOIN_MERGE_TARGET_SECONDS.getName(), "4");
         config.setProperty(ClusterProperty.MERGE_FIRST_RUN_DELAY_SECONDS.getName(), "3");
@@ -108,7 +110,10 @@ public final class HazelcastMembership {
                 ClusterProperty.SOCKET_BIND_ANY.getName(), Boolean.toString(isEverywhere(membership.host())));
     }
 
-    /** Nothing is kept in Hazelcast: what looks after its data, and most of its threads, have nothing to do but to wake up. */
+    /**
+     * Reduces Hazelcast's threads and background tasks. It stores almost no data here, so they would only wake the
+     * node.
+     */
     private static void quiet(Config config) {
         config.setProperty(ClusterProperty.PARTITION_COUNT.getName(), "1");
         config.setProperty(ClusterProperty.PARTITION_OPERATION_THREAD_COUNT.getName(), "1");
@@ -122,9 +127,9 @@ public final class HazelcastMembership {
     }
 
     /**
-     * Uses Hazelcast's advanced network, in which a port serves one protocol: here only members, and no clients, REST or memcache. The simple
-     * network also has a bug (UnifiedProtocolEncoder of 5.7). While a hung member owes its first three bytes, the writer thread spins, so the
-     * remaining members do not find each other.
+     * Uses Hazelcast's advanced network, in which a port serves one protocol: here only members, and no clients, REST
+     * or memcache. The simple network also has a bug (UnifiedProtocolEncoder of 5.7). While it waits for the first
+     * three bytes of a hung member, the writer thread spins, so the remaining members do not find each other.
      */
     private static void network(MembershipConfig membership, AdvancedNetworkConfig network) {
         ServerSocketEndpointConfig members = new ServerSocketEndpointConfig()
@@ -156,7 +161,7 @@ public final class HazelcastMembership {
         }
     }
 
-    /** Only what Vert.x' cluster manager and Hazelcast itself send is read; a stranger's object is not. */
+    /** Restricts Java deserialization to the classes that Vert.x's cluster manager and Hazelcast send. */
     private static void filter(Config config) {
         JavaSerializationFilterConfig filter = new JavaSerializationFilterConfig().setDefaultsDisabled(true);
         filter.getWhitelist()

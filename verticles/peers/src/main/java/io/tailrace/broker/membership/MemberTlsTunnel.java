@@ -24,86 +24,86 @@ final class MemberTlsTunnel {
     /** The first byte of a TLS handshake. */
     private static final byte TLS_HANDSHAKE = 22;
 
-    private enum Speech {
-        /** Nothing has come yet. */
+    private enum Protocol {
+        /** No byte has arrived yet. */
         UNKNOWN,
         TLS,
         PLAIN,
-        /** It has asked whether this node encrypts, and hangs up when it has its answer. */
+        /** The peer only asks whether this node supports TLS, and disconnects after the response. */
         QUESTION,
-        /** It speaks plain, and whether it may is not known yet. */
+        /** The peer uses plaintext, and waits for the decision whether that is allowed. */
         HELD
     }
 
     private final NodeTls tls;
-    private Speech speech;
+    private Protocol protocol;
     private @Nullable SSLEngine engine;
     private boolean writesLater;
     private boolean readsLater;
     private final ByteBuffer answer = ByteBuffer.wrap(OlderNodes.QUESTION);
 
-    /** Decrypted, and not taken yet; to be read from. */
+    /** Decrypted bytes that Hazelcast has not consumed yet, in read mode. */
     private ByteBuffer decrypted = ByteBuffer.allocate(0);
 
-    private MemberTlsTunnel(NodeTls tls, Speech speech) {
+    private MemberTlsTunnel(NodeTls tls, Protocol protocol) {
         this.tls = tls;
-        this.speech = speech;
+        this.protocol = protocol;
     }
 
-    /** One that this node has made. */
+    /** Returns the tunnel for an outgoing connection. */
     static MemberTlsTunnel dialled(NodeTls tls, boolean isPlain) {
-        MemberTlsTunnel line = new MemberTlsTunnel(tls, isPlain ? Speech.PLAIN : Speech.UNKNOWN);
+        MemberTlsTunnel tunnel = new MemberTlsTunnel(tls, isPlain ? Protocol.PLAIN : Protocol.UNKNOWN);
         if (!isPlain) {
-            line.encrypt(true);
+            tunnel.encrypt(true);
         }
-        return line;
+        return tunnel;
     }
 
-    /** The tunnel for an incoming connection. */
+    /** Returns the tunnel for an incoming connection. */
     static MemberTlsTunnel accepted(NodeTls tls) {
-        return new MemberTlsTunnel(tls, Speech.UNKNOWN);
+        return new MemberTlsTunnel(tls, Protocol.UNKNOWN);
     }
 
     private void encrypt(boolean dials) {
         SSLEngine made = tls.engine(dials);
         engine = made;
-        speech = Speech.TLS;
+        protocol = Protocol.TLS;
         decrypted = ByteBuffer.allocate(made.getSession().getApplicationBufferSize())
                 .flip();
     }
 
-    /** Whether a peer without TLS waits to be admitted. */
+    /** Returns true while a peer without TLS waits to be admitted. */
     synchronized boolean isHeld() {
-        return speech == Speech.HELD;
+        return protocol == Protocol.HELD;
     }
 
-    /** Whether the other side is a node, or is let in as one. */
+    /** Returns true if the peer has finished the TLS handshake, or was admitted without TLS. */
     synchronized boolean isProved() {
-        return speech == Speech.PLAIN
-                || speech == Speech.TLS && !opened().getSession().getProtocol().equals("NONE");
+        return protocol == Protocol.PLAIN
+                || protocol == Protocol.TLS && !opened().getSession().getProtocol().equals("NONE");
     }
 
     synchronized void letIn() {
-        speech = Speech.PLAIN;
+        protocol = Protocol.PLAIN;
     }
 
     /**
-     * Takes what the socket has brought.
+     * Decrypts bytes from the socket.
      *
-     * @param in to be read from
-     * @param out to be written to
-     * @return DIRTY if there is more for {@code out} than it has room
+     * @param in the received bytes, in read mode
+     * @param out the plaintext for Hazelcast, in write mode
+     * @return DIRTY if {@code out} is too small for the available bytes
      */
     synchronized HandlerStatus read(ByteBuffer in, ByteBuffer out) throws SSLException, EOFException {
-        if (speech == Speech.UNKNOWN && in.hasRemaining()) {
+        if (protocol == Protocol.UNKNOWN && in.hasRemaining()) {
             byte first = in.get(in.position());
             if (first == TLS_HANDSHAKE) {
                 encrypt(false);
             } else {
-                speech = first == OlderNodes.QUESTION[0] ? Speech.QUESTION : Speech.HELD;
+                protocol = first == OlderNodes.QUESTION[0] ? Protocol.QUESTION : Protocol.HELD;
             }
         }
-        return switch (speech) {
+        return switch (protocol) {
             case UNKNOWN, HELD -> HandlerStatus.CLEAN;
             case QUESTION -> {
                 in.position(in.limit());
@@ -126,7 +126,7 @@ final class MemberTlsTunnel {
             }
             runTasks(opened);
             if (opened.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
-                readsLater = in.hasRemaining(); // this side has to speak first
+                readsLater = in.hasRemaining(); // the handshake needs a write first
                 return HandlerStatus.CLEAN;
             }
             decrypted.clear();
@@ -145,12 +145,12 @@ final class MemberTlsTunnel {
         }
     }
 
-    /** Whether Hazelcast's thread that writes has to be woken, as the other side has said what it waited for. */
+    /** Returns true if Hazelcast's writer thread must be woken, because the bytes that it waited for have arrived. */
     synchronized boolean hasToWrite() {
-        if (speech == Speech.QUESTION) {
+        if (protocol == Protocol.QUESTION) {
             return answer.hasRemaining();
         }
-        if (speech != Speech.TLS) {
+        if (protocol != Protocol.TLS) {
             return false;
         }
         HandshakeStatus status = opened().getHandshakeStatus();
@@ -159,7 +159,7 @@ final class MemberTlsTunnel {
         return isNext;
     }
 
-    /** Whether the thread that reads has to be woken, as it had to wait for something to be written. */
+    /** Returns true if Hazelcast's reader thread must be woken, because the write that it waited for is done. */
     synchronized boolean hasToRead() {
         boolean isNext = readsLater && opened().getHandshakeStatus() != HandshakeStatus.NEED_WRAP;
         readsLater &= !isNext;
@@ -167,14 +167,14 @@ final class MemberTlsTunnel {
     }
 
     /**
-     * Puts on the wire what Hazelcast has to say.
+     * Encrypts bytes for the socket.
      *
-     * @param in to be read from
-     * @param out to be written to
-     * @return BLOCKED while the other side has to speak first
+     * @param in the plaintext from Hazelcast, in read mode
+     * @param out the bytes to send, in write mode
+     * @return BLOCKED while the handshake waits for the peer
      */
     synchronized HandlerStatus write(ByteBuffer in, ByteBuffer out) throws SSLException {
-        return switch (speech) {
+        return switch (protocol) {
             case UNKNOWN, HELD -> {
                 writesLater = true;
                 yield HandlerStatus.BLOCKED;
@@ -221,7 +221,7 @@ final class MemberTlsTunnel {
         return opened;
     }
 
-    /** Some milliseconds of arithmetic, once for a connection. */
+    /** Runs the handshake's tasks on this thread. They take a few milliseconds, once for each connection. */
     private static void runTasks(SSLEngine engine) {
         for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
             task.run();

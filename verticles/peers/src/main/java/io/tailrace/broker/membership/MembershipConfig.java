@@ -4,12 +4,12 @@ package io.tailrace.broker.membership;
 import java.util.List;
 
 /**
- * How a node takes part in the membership.
+ * The membership settings of a node.
  *
  * @param clusterName derived from the cluster's secret
- * @param host of the address that is bound; a name is looked up once
- * @param publicHost the host that other members dial
- * @param members {@code host:port} of all members that are known beforehand, this one among them or not
+ * @param host the host to bind; a name is resolved once
+ * @param publicHost the host that other members connect to
+ * @param members the {@code host:port} of all configured members, with or without this node
  */
 public record MembershipConfig(
         int nodeId, String clusterName, String host, String publicHost, int port, List<String> members) {

@@ -9,16 +9,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members to look for, with names looked up each time Hazelcast asks: when it joins, and every few seconds when it looks for islands to merge with.
+ * The configured members, with their names resolved each time Hazelcast asks: when it joins, and every few seconds when
+ * it checks for a split brain.
  *
- * <p>Hazelcast's own way with names does not do: where it is bound to one interface it takes of a name's addresses only those that are its own, and where it
- * is not, the first. Addresses it takes as they are. Called on threads of Hazelcast's, which may wait for a name server.
+ * <p>Hazelcast's own resolution drops addresses. If it is bound to one interface, it keeps only a name's local
+ * addresses, and otherwise only the first. It accepts literal addresses unchanged. This class runs on Hazelcast's
+ * threads, which may block for DNS.
  */
 final class NamedMembers extends TcpIpConfig {
 
     private final List<String> members;
 
-    /** @param members {@code host:port}; a name may stand for several */
+    /** @param members each as {@code host:port}; a name may resolve to several nodes */
     NamedMembers(List<String> members) {
         this.members = List.copyOf(members);
     }
@@ -26,7 +28,7 @@ final class NamedMembers extends TcpIpConfig {
     @Override
     public List<String> getMembers() {
         if (members == null) {
-            return super.getMembers(); // while the parent is being made
+            return super.getMembers(); // called from the superclass constructor
         }
         List<String> addresses = new ArrayList<>();
         for (String member : members) {
@@ -38,7 +40,7 @@ final class NamedMembers extends TcpIpConfig {
                     addresses.add((address instanceof Inet6Address ? "[" + text + "]" : text) + port);
                 }
             } catch (UnknownHostException unknown) {
-                addresses.add(member); // Hazelcast says so in its log
+                addresses.add(member); // Hazelcast logs the unknown host
             }
         }
         return addresses;

@@ -15,11 +15,11 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.Stream;
 
 /**
- * Ends what Hazelcast (5.7.0) does all the time for parts of it that are not in use here, where no setting does.
+ * Cancels periodic tasks of Hazelcast 5.7.0 that serve unused features and have no setting.
  *
- * <p>It looks ten times a second whether futures are done that map loaders, jobs and its management center wait for: twenty wake-ups a second, as
- * one thread hands that to another. There are none of the three here. Each second it looks through the caches of queries, of which there are none either, on three threads; and it counts
- * collections of garbage, connections and the like, for metrics that are off.
+ * <p>One polls the futures of map loaders, jobs and the management center, with twenty wake-ups a second. Another scans
+ * the query caches each second, on three threads. Others count garbage collections and connections for metrics that are
+ * off.
  */
 public final class UnusedTasks {
 
@@ -27,12 +27,15 @@ public final class UnusedTasks {
 
     private UnusedTasks() {}
 
-    /** To be called once for a member that has started; from any thread. What another version calls or schedules otherwise goes on. */
+    /**
+     * Cancels the tasks of a started member. Call this once, from any thread. Tasks that another version of Hazelcast
+     * names or schedules differently keep running.
+     */
     public static void end(HazelcastInstance member) {
         scheduled(member).forEach(task -> task.cancel(false));
     }
 
-    /** Those of the tasks that are waiting for their next time. */
+    /** Returns the unused tasks that are currently scheduled. */
     static List<Future<?>> scheduled(HazelcastInstance member) {
         if (!(member instanceof HazelcastInstanceProxy proxy)) {
             return List.of();
@@ -55,7 +58,10 @@ public final class UnusedTasks {
                 .flatMap(it -> it instanceof Future<?> task ? Stream.of(task) : Stream.empty());
     }
 
-    /** Only its tasks may go: when islands merge, Hazelcast schedules more of them, and stops merging if it cannot. */
+    /**
+     * Returns the scheduler of the metrics. It must not be shut down: a merge schedules new tasks on it, and fails if
+     * that is rejected.
+     */
     private static Optional<ScheduledThreadPoolExecutor> counters(MetricsRegistryImpl registry) {
         try {
             Field scheduler = MetricsRegistryImpl.class.getDeclaredField("scheduler");

@@ -52,13 +52,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectMembership implements ClusterManager {
 
-    /** Node id, and the host and port of its cluster listener. */
+    /** The member attribute with the node id and the address of its cluster listener. */
     private static final String SEAT = "tailrace.seat";
 
-    /** Nodes of releases that cannot encrypt do not have it. */
+    /** The member attribute that says whether the node uses TLS. Releases without TLS do not set it. */
     private static final String ENCRYPTS = "tailrace.tls";
 
-    /** Where Vert.x' own manager, which earlier releases use, looks for the id on the bus. */
+    /**
+     * The member attribute in which Vert.x's own cluster manager, used by earlier releases, expects the event bus id.
+     */
     private static final String BUS_ID = "__vertx.nodeId";
 
     /** How long a stopping node waits for a join in progress. */
@@ -83,8 +85,8 @@ public final class DirectMembership implements ClusterManager {
     private volatile @Nullable RegistrationListener listener;
 
     /**
-     * @param own the address that other nodes are to dial; the bus is beside it
-     * @param config of the member of Hazelcast; called for each join
+     * @param own this node's identity and advertised address
+     * @param config returns the Hazelcast configuration; called for each join
      */
     public DirectMembership(NodeSeat own, Supplier<Config> config, NodeTls tls, OlderNodes older) {
         this.own = own;
@@ -94,17 +96,17 @@ public final class DirectMembership implements ClusterManager {
         seats.put(own.nodeId(), own);
     }
 
-    /** What this node says of itself. */
+    /** Returns the identity and address that this node announces. */
     public NodeSeat seat() {
         return own;
     }
 
-    /** Where the event bus hears other nodes; empty before it does. */
+    /** Returns the context on which the event bus receives remote messages, or empty before it has started. */
     public Optional<Context> bus() {
         return Optional.ofNullable(bus);
     }
 
-    /** Done when this node is a member of Hazelcast for the first time. */
+    /** Completes when this node has joined Hazelcast for the first time. */
     public Future<Void> begun() {
         return keeper.joined();
     }
@@ -114,7 +116,7 @@ public final class DirectMembership implements ClusterManager {
         return keeper.ended();
     }
 
-    /** Has this node become a member of Hazelcast; once, further calls do nothing. Returns at once, from any thread. */
+    /** Starts joining Hazelcast in the background. Only the first call has an effect. Thread-safe. */
     public void begin() {
         keeper.begin(Objects.requireNonNull(vertx, "Vert.x calls init first"));
     }
@@ -145,7 +147,7 @@ public final class DirectMembership implements ClusterManager {
         String value = it.getAttribute(SEAT);
         String busId = it.getAttribute(BUS_ID);
         if (value == null || busId == null) {
-            return; // of no node of ours
+            return; // not a Tailrace node
         }
         suspects.remove(busId);
         int at = value.indexOf('@');
@@ -156,10 +158,10 @@ public final class DirectMembership implements ClusterManager {
                 Boolean.parseBoolean(it.getAttribute(ENCRYPTS))));
     }
 
-    /** A node has greeted this one, or answered its greeting. Any thread. */
+    /** Registers a node that sent a greeting, or responded to one. Thread-safe. */
     public void greeted(NodeSeat seat) {
         if (seat.busId().isEmpty()) {
-            begin(); // of an earlier release, and found by Hazelcast only
+            begin(); // a node of an earlier release, which only Hazelcast can find
         } else {
             met(seat);
         }
@@ -222,7 +224,7 @@ public final class DirectMembership implements ClusterManager {
         return new NodeInfo(seat.address().host(), seat.address().busPort(), null);
     }
 
-    /** Whether what is dialled is the event bus of a node that encrypts. Any thread. */
+    /** Returns true if the address is the event bus of a node that uses TLS. Thread-safe. */
     public boolean isEncryptedBus(InetSocketAddress to) {
         List<NodeSeat> there = seats.values().stream()
                 .filter(seat -> seat.address().busPort() == to.getPort())
@@ -238,7 +240,7 @@ public final class DirectMembership implements ClusterManager {
                 || to.getAddress() != null && host.equals(to.getAddress().getHostAddress());
     }
 
-    /** The cluster port of a node that was heard of; empty for any other. Any thread. */
+    /** Returns the cluster port of a node, or empty if the node is unknown. Thread-safe. */
     public Optional<PeerAddress> addressOf(int nodeId) {
         return Optional.ofNullable(seats.get(nodeId)).map(NodeSeat::address);
     }
@@ -348,7 +350,7 @@ public final class DirectMembership implements ClusterManager {
         withMember(promise, it -> it.getCounter(name, promise));
     }
 
-    /** What nodes share is in Hazelcast. */
+    /** Delegates an operation on shared data to Hazelcast, or fails it while this node is not a member. */
     private void withMember(Completable<?> promise, Consumer<HazelcastMember> ask) {
         HazelcastMember joined = keeper.member();
         if (joined == null) {

@@ -32,18 +32,18 @@ final class HazelcastMember extends HazelcastClusterManager {
         this.watcher = watcher;
     }
 
-    /** Watches the members from now on. */
+    /** Starts watching the members. */
     Future<?> begin(Vertx vertx) {
         init(vertx);
         Promise<Void> joined = Promise.promise();
         join(joined);
         return joined.future().map(done -> {
-            lookAround();
+            reportMembers();
             return this;
         });
     }
 
-    private void lookAround() {
+    private void reportMembers() {
         getHazelcastInstance().getCluster().getMembers().forEach(watcher::seen);
     }
 
@@ -68,7 +68,7 @@ final class HazelcastMember extends HazelcastClusterManager {
     public void stateChanged(LifecycleEvent event) {
         // After a merge, Hazelcast sends no events for the members that were already there.
         if (event.getState() == LifecycleEvent.LifecycleState.MERGED) {
-            lookAround();
+            reportMembers();
         }
     }
 }

@@ -42,7 +42,7 @@ final class InboundHandshake {
         this.requests = requests;
         this.nonce = tls.isOn() ? secret.nonceOfTls() : secret.nonce();
         this.frames = new PeerFrames(this::take, () -> refuse("it does not speak as nodes do"));
-        this.handshake = vertx.setTimer(NodeTls.PATIENCE_MS, late -> refuse("it does not prove itself in time"));
+        this.handshake = vertx.setTimer(NodeTls.HANDSHAKE_TIMEOUT_MS, late -> refuse("it does not prove itself in time"));
         socket.handler(frames);
         socket.exceptionHandler(failure -> PeerVerticle.close(socket));
         socket.closeHandler(any -> {
@@ -54,8 +54,8 @@ final class InboundHandshake {
     }
 
     /**
-     * @param requests takes each frame that comes after the proof
-     * @param onLeft called when an authenticated connection has ended
+     * @param requests receives each frame after authentication
+     * @param onLeft called when an authenticated connection has closed
      */
     static void greet(
             Vertx vertx, PeerSecret secret, NodeTls tls, NetSocket socket, Consumer<Buffer> requests, Runnable onLeft) {

@@ -26,7 +26,7 @@ final class MemberKeeper {
 
     private static final long MIN_PAUSE_MS = 500;
     private static final long MAX_PAUSE_MS = 60_000;
-    private static final long PATIENCE_S = 60;
+    private static final long TIMEOUT_S = 60;
 
     private final Function<Runnable, HazelcastInstance> joining;
     private final HazelcastMember.Watcher watcher;
@@ -37,13 +37,16 @@ final class MemberKeeper {
     private volatile boolean isLeaving;
     private boolean hasBegun;
 
-    /** @param joining blocks until a new member has joined; its argument is to run if that member ends by itself */
+    /**
+     * @param joining blocks until a new member has joined; it runs its argument if that member later shuts down by
+     *     itself
+     */
     MemberKeeper(Function<Runnable, HazelcastInstance> joining, HazelcastMember.Watcher watcher) {
         this.joining = joining;
         this.watcher = watcher;
     }
 
-    /** Done after the first join. */
+    /** Completes after the first join. */
     Future<Void> joined() {
         return joined.future();
     }
@@ -53,13 +56,13 @@ final class MemberKeeper {
         return ended.future();
     }
 
-    /** Null while this node is no member. */
+    /** Returns the current member, or null while this node has none. */
     @Nullable
     HazelcastMember member() {
         return member;
     }
 
-    /** Only the first call has an effect. */
+    /** Starts the thread. Only the first call has an effect. */
     synchronized void begin(Vertx vertx) {
         if (!hasBegun && !isLeaving) {
             hasBegun = true;
@@ -104,12 +107,12 @@ final class MemberKeeper {
         try {
             UnusedTasks.end(instance);
             HazelcastMember current = new HazelcastMember(instance, watcher);
-            current.begin(vertx).await(PATIENCE_S, TimeUnit.SECONDS);
+            current.begin(vertx).await(TIMEOUT_S, TimeUnit.SECONDS);
             member = current;
             joined.tryComplete();
             wakeUp.acquire();
             if (isLeaving) {
-                current.end().await(PATIENCE_S, TimeUnit.SECONDS);
+                current.end().await(TIMEOUT_S, TimeUnit.SECONDS);
             } else {
                 LOG.warn("this node could not merge with the other members in time, and joins the membership again");
             }

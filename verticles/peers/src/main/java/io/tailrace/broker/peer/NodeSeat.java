@@ -5,11 +5,11 @@ import io.vertx.core.json.JsonObject;
 import java.util.Optional;
 
 /**
- * Where a node is, and how its event bus is reached: what it says of itself when it greets.
+ * The identity and addresses that a node announces in its greeting.
  *
- * @param address of its cluster port, for others to dial
- * @param busId random for each start; empty for a node of a release that passes it only to Hazelcast
- * @param encrypts whether its event bus does
+ * @param address the advertised address of its cluster port
+ * @param busId a random id for each start; empty for a release that publishes it only through Hazelcast
+ * @param encrypts true if its event bus uses TLS
  */
 public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean encrypts) {
 
@@ -18,7 +18,7 @@ public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean en
     private static final String BUS = "bus";
     private static final String ENCRYPTS = "tls";
 
-    /** A greeting, or the answer to one, to which more can be added. */
+    /** Returns the common fields of a greeting and its response. */
     JsonObject toJson() {
         return new JsonObject()
                 .put(NODE, nodeId)
@@ -27,7 +27,7 @@ public record NodeSeat(int nodeId, PeerAddress address, String busId, boolean en
                 .put(ENCRYPTS, encrypts);
     }
 
-    /** Empty if the message does not name its sender. */
+    /** Reads the sender of a greeting or response. Returns empty if the message does not name one. */
     static Optional<NodeSeat> of(JsonObject message) {
         Integer node = message.getInteger(NODE);
         String address = message.getString(ADDRESS, "");

@@ -11,13 +11,13 @@ import org.slf4j.LoggerFactory;
 /** The connecting side of the handshake between two nodes ({@link PeerFrames}). One event loop uses it. */
 final class OutboundHandshake {
 
-    /** Where the handshake is after a frame. */
+    /** The state of the handshake after a frame. */
     enum State {
-        GOES_ON,
-        /** Each side has proved itself. */
+        IN_PROGRESS,
+        /** Both sides are authenticated. */
         DONE,
-        /** This is no node. */
-        NONSENSE,
+        /** The peer does not speak this protocol. */
+        INVALID,
         WRONG_SECRET
     }
 
@@ -37,7 +37,7 @@ final class OutboundHandshake {
         this.nonce = secret.nonce();
     }
 
-    /** Takes the next frame of the side that was dialled, and answers it if there is something to answer. */
+    /** Handles the peer's next frame, and sends the response if it needs one. */
     State take(Buffer frame) {
         byte[] theirs = serverNonce;
         if (theirs == null) {
@@ -45,7 +45,7 @@ final class OutboundHandshake {
         }
         if (asksForTls) {
             asksForTls = false;
-            return frame.equals(PeerFrames.ENCRYPT) ? encrypt(theirs) : State.NONSENSE;
+            return frame.equals(PeerFrames.ENCRYPT) ? encrypt(theirs) : State.INVALID;
         }
         return PeerSecret.same(secret.proofOfServer(theirs, nonce), frame.getBytes()) ? State.DONE : State.WRONG_SECRET;
     }
@@ -54,7 +54,7 @@ final class OutboundHandshake {
         int magic = PeerFrames.MAGIC.length();
         if (frame.length() != magic + PeerSecret.NONCE_BYTES
                 || !frame.getBuffer(0, magic).equals(PeerFrames.MAGIC)) {
-            return State.NONSENSE;
+            return State.INVALID;
         }
         byte[] theirs = frame.getBytes(magic, frame.length());
         serverNonce = theirs;
@@ -67,7 +67,7 @@ final class OutboundHandshake {
         } else {
             prove(theirs);
         }
-        return State.GOES_ON;
+        return State.IN_PROGRESS;
     }
 
     private State encrypt(byte[] theirs) {
@@ -77,7 +77,7 @@ final class OutboundHandshake {
             }
             PeerVerticle.close(socket);
         });
-        return State.GOES_ON;
+        return State.IN_PROGRESS;
     }
 
     private void prove(byte[] theirs) {

@@ -4,14 +4,14 @@ package io.tailrace.broker.peer;
 import java.net.InetSocketAddress;
 
 /**
- * Where a node's cluster port is.
+ * The address of a node's cluster port.
  *
- * @param host a name or an address
- * @param port of consensus; the two ports after it are those of membership and of the event bus
+ * @param host a name or an IP address
+ * @param port the port for consensus; membership and the event bus use the next two
  */
 public record PeerAddress(String host, int port) {
 
-    /** As {@code host:port}; an IPv6 address stands in brackets. */
+    /** Parses {@code host:port}. An IPv6 address must be in brackets. */
     public static PeerAddress parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon <= 0) {
@@ -32,17 +32,17 @@ public record PeerAddress(String host, int port) {
         }
     }
 
-    /** Where the node's member of the membership listens. */
+    /** Returns the port of the node's Hazelcast member. */
     public int membershipPort() {
         return port + 1;
     }
 
-    /** The same with the host, of which the address is not looked up. */
+    /** Returns the unresolved address of the node's Hazelcast member. */
     public InetSocketAddress membership() {
         return InetSocketAddress.createUnresolved(host, membershipPort());
     }
 
-    /** Where the node's event bus listens. */
+    /** Returns the port of the node's event bus. */
     public int busPort() {
         return port + 2;
     }

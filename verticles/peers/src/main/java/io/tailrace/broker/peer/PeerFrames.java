@@ -7,7 +7,7 @@ import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 
 /**
- * Cuts what a socket brings into frames.
+ * Splits the bytes of a cluster connection into frames.
  *
  * <pre>
  * frame     := length i32 (of what follows), body
@@ -20,61 +20,61 @@ import java.util.function.Consumer;
  * response  := correlation i64, status u8 (0 done, 1 failed: the bytes are a text), bytes
  * </pre>
  *
- * A request of a kind that is served as a stream is answered once, and what follows on the connection is of that kind alone.
+ * A request for a stream gets one response, and the connection then carries only that stream.
  *
- * Owned by the socket's event loop. A frame that is longer than allowed closes the socket before anything is kept for it.
+ * Owned by the socket's event loop. An oversized frame closes the socket before it is buffered.
  */
 final class PeerFrames implements Handler<Buffer> {
 
-    /** Until the other side has proved itself. */
-    static final int STRANGER_BYTES_MAX = 256;
+    /** The maximum frame size before the peer is authenticated. */
+    static final int MAX_UNAUTHENTICATED_BYTES = 256;
 
-    /** The longest entry of the metadata log and its frame in Raft's own message, twice over. */
-    static final int FRAME_BYTES_MAX = 4 << 20;
+    /** The maximum frame size: twice the largest entry of the metadata log, including Raft's framing. */
+    static final int MAX_FRAME_BYTES = 4 << 20;
 
     static final Buffer MAGIC = Buffer.buffer("TRP1");
 
     static final Buffer ENCRYPT = Buffer.buffer("TLS1");
 
     private final Consumer<Buffer> taker;
-    private final Runnable onNonsense;
-    private Buffer gathered = Buffer.buffer();
-    private int mostBytes = STRANGER_BYTES_MAX;
+    private final Runnable onOversize;
+    private Buffer buffered = Buffer.buffer();
+    private int maxBytes = MAX_UNAUTHENTICATED_BYTES;
 
     PeerFrames(NetSocket socket, Consumer<Buffer> taker) {
         this(taker, () -> PeerVerticle.close(socket));
     }
 
-    /** @param onNonsense called for a frame that is longer than allowed; must close the socket */
-    PeerFrames(Consumer<Buffer> taker, Runnable onNonsense) {
+    /** @param onOversize called for a frame that is longer than allowed; must close the socket */
+    PeerFrames(Consumer<Buffer> taker, Runnable onOversize) {
         this.taker = taker;
-        this.onNonsense = onNonsense;
+        this.onOversize = onOversize;
     }
 
     void trusted() {
-        mostBytes = FRAME_BYTES_MAX;
+        maxBytes = MAX_FRAME_BYTES;
     }
 
     @Override
     public void handle(Buffer bytes) {
-        gathered.appendBuffer(bytes);
+        buffered.appendBuffer(bytes);
         int from = 0;
-        while (gathered.length() - from >= Integer.BYTES) {
-            int length = gathered.getInt(from);
-            if (length < 0 || length > mostBytes) {
-                gathered = Buffer.buffer();
-                onNonsense.run();
+        while (buffered.length() - from >= Integer.BYTES) {
+            int length = buffered.getInt(from);
+            if (length < 0 || length > maxBytes) {
+                buffered = Buffer.buffer();
+                onOversize.run();
                 return;
             }
-            if (gathered.length() - from - Integer.BYTES < length) {
+            if (buffered.length() - from - Integer.BYTES < length) {
                 break;
             }
-            Buffer frame = gathered.getBuffer(from + Integer.BYTES, from + Integer.BYTES + length);
+            Buffer frame = buffered.getBuffer(from + Integer.BYTES, from + Integer.BYTES + length);
             from += Integer.BYTES + length;
             taker.accept(frame);
         }
         if (from > 0) {
-            gathered = gathered.getBuffer(from, gathered.length());
+            buffered = buffered.getBuffer(from, buffered.length());
         }
     }
 

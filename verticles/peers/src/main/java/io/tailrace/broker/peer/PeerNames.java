@@ -21,7 +21,7 @@ final class PeerNames {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerNames.class);
 
-    /** What a name stands for; blocks. */
+    /** Resolves a host name. Blocking. */
     @FunctionalInterface
     interface Lookup {
         InetAddress[] addresses(String host) throws UnknownHostException;

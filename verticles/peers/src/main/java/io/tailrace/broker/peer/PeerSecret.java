@@ -21,7 +21,7 @@ public final class PeerSecret {
     static final int NONCE_BYTES = 32;
     static final int PROOF_BYTES = 32;
 
-    /** Of a number that says more than that it is random. */
+    /** The random part of a nonce that also carries the mark for TLS. */
     private static final int RANDOM_BYTES = 16;
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -58,17 +58,17 @@ public final class PeerSecret {
         return Arrays.copyOf(mark, NONCE_BYTES - RANDOM_BYTES);
     }
 
-    /** What the side that dialled says. */
+    /** Returns the proof that the connecting side sends. */
     byte[] proofOfClient(byte[] serverNonce, byte[] clientNonce) {
         return hmac("tailrace peer client", serverNonce, clientNonce);
     }
 
-    /** What the side that was dialled says. */
+    /** Returns the proof that the accepting side sends. */
     byte[] proofOfServer(byte[] serverNonce, byte[] clientNonce) {
         return hmac("tailrace peer server", serverNonce, clientNonce);
     }
 
-    /** In time that does not depend on where the two differ. */
+    /** Compares two proofs in constant time. */
     static boolean same(byte[] expected, byte[] received) {
         return MessageDigest.isEqual(expected, received);
     }

@@ -40,15 +40,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerVerticle extends VerticleBase {
 
-    /** What a request is about; the wire has the number. 0 to 9 are the Raft library's. */
+    /** The request kind of a greeting. Kinds 0 to 9 are reserved for Raft. */
     public static final int HELLO = 10;
 
     public static final int JOIN = 11;
 
-    /** Not a request: the connection is from then on one of the two nodes' logs. */
+    /** The request kind that turns a connection into a replication stream. */
     public static final int REPLICA = 12;
 
-    /** Correlation and status. */
+    /** The size of a response header: correlation id and status. */
     static final int ANSWER_HEAD_BYTES = 9;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerVerticle.class);
@@ -58,8 +58,8 @@ public final class PeerVerticle extends VerticleBase {
     private static final int REFUSAL_TRIES = 3;
     private static final long REFUSAL_RETRY_MS = 30;
 
-    /** More waiting answers than this and the other side is hopelessly behind. */
-    private static final int IN_FLIGHT_MAX = 256;
+    /** The maximum number of requests in flight to one node. Further ones fail at once. */
+    private static final int MAX_IN_FLIGHT = 256;
 
     private final PeerAddress bound;
     private final PeerSecret secret;
@@ -95,17 +95,17 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Answers requests of one kind; the handler is called on an event loop and must not block. If its future fails, the sender
-     * gets the message as text.
+     * Registers the handler for one kind of request. It runs on an event loop and must not block. If its future fails,
+     * the sender gets the failure's message.
      */
     public void serve(int kind, Function<Buffer, Future<Buffer>> handler) {
         served.put(kind, handler);
     }
 
     /**
-     * Gives away connections on which the other side asks for one of this kind. The other side speaks first.
+     * Registers the receiver of connections that request a stream of this kind. The peer sends first.
      *
-     * @param taker called on an event loop, with a connection that is the taker's from then on
+     * @param taker called on an event loop; it owns the connection from then on
      */
     public void serveStreams(int kind, Consumer<NetSocket> taker) {
         streams.put(kind, taker);
@@ -123,10 +123,11 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Whether a node's process has ended: its machine refuses connections to both this port and its bus port. A firewall may
-     * block one of them. An ending process may still accept connections for a moment, so each port is tried a few times.
+     * Checks whether a node's process has ended: its machine refuses connections to both this port and its bus port. A
+     * firewall may block one of them. An ending process may still accept connections for a moment, so each port is
+     * tried a few times.
      *
-     * @return false as well if there is no word from the machine in time; never fails
+     * @return false also if the machine does not respond in time; the future never fails
      */
     public Future<Boolean> isGone(PeerAddress node) {
         Promise<Boolean> gone = Promise.promise();
@@ -153,8 +154,9 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Whether a machine has refused a connection. The type says so; the text depends on the system's language. Netty's time-out is of that type, too. The
-     * system's own takes longer than ours, so it does not occur.
+     * Returns true if a connection was refused. It checks the type, because the message depends on the system's
+     * language. Netty's connect timeout has that type too. The kernel's timeout is longer than ours, so it never
+     * occurs.
      */
     static boolean isRefusal(Throwable failure) {
         for (Throwable it = failure; it != null; it = it.getCause()) {
@@ -165,7 +167,7 @@ public final class PeerVerticle extends VerticleBase {
         return false;
     }
 
-    /** Shows and believes these certificates from now on; see {@link NodeTls#renew}. */
+    /** Presents and trusts these certificates from now on; see {@link NodeTls#renew}. */
     public void renew(TlsStores certificates) {
         try {
             tls.renew(certificates);
@@ -174,16 +176,16 @@ public final class PeerVerticle extends VerticleBase {
         }
     }
 
-    /** From now on, connections of this kind are refused. */
+    /** Refuses further streams of this kind. */
     public void endStreams(int kind) {
         streams.remove(kind);
     }
 
     /**
-     * Makes a connection of its own to another node, for what that one serves with {@link #serveStreams}.
+     * Opens a dedicated connection for a stream that the other node serves with {@link #serveStreams}.
      *
-     * @param reads where the connection is to read to, from its first byte on
-     * @return the connection, on the event loop of the caller, which sends first; fails on a timeout
+     * @param reads allocates the connection's read buffers
+     * @return the connection, on the caller's event loop; the caller sends first. The future fails on a timeout
      */
     public Future<NetSocket> open(PeerAddress to, int kind, RecvByteBufAllocator reads, long timeoutMs) {
         NetClient dialler = client;
@@ -193,9 +195,9 @@ public final class PeerVerticle extends VerticleBase {
     }
 
     /**
-     * Asks another node. From any thread.
+     * Sends a request to another node. Thread-safe.
      *
-     * @return the answer; fails if none came in time, with the text of the other side's failure if that is why
+     * @return the response; the future fails on a timeout, or with the message of the other node's failure
      */
     public Future<Buffer> call(PeerAddress to, int kind, Buffer request, long timeoutMs) {
         Promise<Buffer> answer = Promise.promise();
@@ -251,7 +253,7 @@ public final class PeerVerticle extends VerticleBase {
 
     private record Waiting(Promise<Buffer> answer, long dueNanos) {}
 
-    /** The way to one node; on the verticle's event loop. */
+    /** The outgoing connection to one node, and its requests in flight. Only the verticle's event loop uses it. */
     private final class Link {
 
         private final PeerAddress to;
@@ -262,7 +264,7 @@ public final class PeerVerticle extends VerticleBase {
         private boolean open;
         private long nextCorrelation;
 
-        /** When the one timer rings that looks after them all: nearly every request is answered long before, and then none has to be stopped. */
+        /** The time of the next timeout check. All requests share one timer, so a response need not cancel any. */
         private long alarmNanos;
 
         private boolean alarmed;
@@ -272,7 +274,7 @@ public final class PeerVerticle extends VerticleBase {
         }
 
         void send(int kind, Buffer request, Promise<Buffer> answer, long timeoutMs) {
-            if (waiting.size() >= IN_FLIGHT_MAX) {
+            if (waiting.size() >= MAX_IN_FLIGHT) {
                 answer.tryFail(new IOException(waiting.size() + " requests wait for " + to));
                 return;
             }
@@ -292,7 +294,7 @@ public final class PeerVerticle extends VerticleBase {
 
         private void alarm(long dueNanos) {
             if (alarmed && alarmNanos - dueNanos <= 0) {
-                return; // it rings in time
+                return; // an earlier check is already scheduled
             }
             alarmed = true;
             alarmNanos = dueNanos;
@@ -300,12 +302,12 @@ public final class PeerVerticle extends VerticleBase {
             vertx.setTimer(Math.max(1, delayMs + 1), rang -> {
                 if (alarmNanos == dueNanos) {
                     alarmed = false;
-                    giveUpLate();
+                    expireRequests();
                 }
             });
         }
 
-        private void giveUpLate() {
+        private void expireRequests() {
             long nowNanos = System.nanoTime();
             List<Promise<Buffer>> late = new ArrayList<>();
             long nextNanos = Long.MAX_VALUE;
@@ -340,7 +342,7 @@ public final class PeerVerticle extends VerticleBase {
         private void connected(NetSocket made) {
             socket = made;
             long handshake = vertx.setTimer(
-                    NodeTls.PATIENCE_MS, any -> broken(to + " does not finish the handshake in time", null));
+                    NodeTls.HANDSHAKE_TIMEOUT_MS, any -> broken(to + " does not finish the handshake in time", null));
             OutboundHandshake introduction = new OutboundHandshake(secret, tls, made);
             PeerFrames[] frames = new PeerFrames[1];
             frames[0] = new PeerFrames(made, frame -> {
@@ -349,7 +351,7 @@ public final class PeerVerticle extends VerticleBase {
                     return;
                 }
                 switch (introduction.take(frame)) {
-                    case GOES_ON -> {}
+                    case IN_PROGRESS -> {}
                     case DONE -> {
                         vertx.cancelTimer(handshake);
                         open = true;
@@ -358,7 +360,7 @@ public final class PeerVerticle extends VerticleBase {
                         unsent.values().forEach(this::write);
                         unsent.clear();
                     }
-                    case NONSENSE -> close(made);
+                    case INVALID -> close(made);
                     case WRONG_SECRET -> {
                         LOG.warn("{} does not know the cluster's secret", to);
                         close(made);

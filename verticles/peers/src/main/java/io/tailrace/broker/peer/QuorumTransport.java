@@ -21,15 +21,18 @@ import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Raft's messages over the cluster port. What the library does with a request blocks, and so runs on threads of its own. */
+/**
+ * Carries Raft's messages over the cluster port. Ratis blocks while it handles a request, so requests run on a thread
+ * pool.
+ */
 public final class QuorumTransport implements PeerTransport {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumTransport.class);
 
     /** Far more than there are voters. Only abandoned requests behind a hanging disk can use them up. */
-    static final int THREADS_MAX = 32;
+    static final int MAX_THREADS = 32;
 
-    /** A thread that had nothing to do for so long ends, but for one. */
+    /** Idle threads end after this time, except for the last one. */
     private static final long THREAD_IDLE_S = 30;
 
     private static final long TIMEOUT_MS = 3_000;
@@ -42,23 +45,26 @@ public final class QuorumTransport implements PeerTransport {
     /** A request gets extra time for its transfer at this rate. Otherwise a slow link would repeat a large entry forever. */
     private static final int MIN_BYTES_PER_MS = 50;
 
-    /** So many requests in a row that a node does not answer are worth a line in the log: some seconds. */
+    /** A warning is logged after this many consecutive failures, which take a few seconds. */
     private static final int REPORTED_FAILURES = 10;
 
     private final PeerVerticle peers;
     private final IntFunction<Optional<PeerAddress>> moved;
     private final ExecutorService threads;
 
-    /** Which node was asked where. */
+    /** The node id behind each address that was called. */
     private final Map<PeerAddress, Integer> asked = new ConcurrentHashMap<>();
 
-    /** How many requests in a row a node has not answered. */
+    /** The number of consecutive failed requests, by node. */
     private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
 
     private volatile IntConsumer ended = nobody -> {};
     private volatile IntConsumer silent = nobody -> {};
 
-    /** @param moved where a node is now, if that is known from itself; else the address counts that it was admitted with */
+    /**
+     * @param moved returns the address that a node has announced; without one, the address from the Raft configuration
+     *     applies
+     */
     public QuorumTransport(PeerVerticle peers, IntFunction<Optional<PeerAddress>> moved) {
         this.peers = peers;
         this.moved = moved;
@@ -69,7 +75,7 @@ public final class QuorumTransport implements PeerTransport {
     private static ExecutorService threads() {
         return new ThreadPoolExecutor(
                 1,
-                THREADS_MAX,
+                MAX_THREADS,
                 THREAD_IDLE_S,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
@@ -94,15 +100,18 @@ public final class QuorumTransport implements PeerTransport {
         peers.onEnds(this::left, () -> execute(receiver::lostConnection));
     }
 
-    /** A process that has ended is not left to be noticed by the next message to it. */
+    /**
+     * Checks at once whether the node behind a closed connection has ended, without waiting for the next message to
+     * fail.
+     */
     private void left(PeerAddress to) {
         Integer node = asked.get(to);
-        if (node != null && to.equals(placeOf(node, to.toString()))) { // it may have moved
-            tellIfGone(to, node);
+        if (node != null && to.equals(addressOf(node, to.toString()))) { // it may have moved
+            reportIfGone(to, node);
         }
     }
 
-    private void tellIfGone(PeerAddress to, int nodeId) {
+    private void reportIfGone(PeerAddress to, int nodeId) {
         peers.isGone(to).onSuccess(isGone -> {
             if (isGone) {
                 ended.accept(nodeId);
@@ -129,14 +138,14 @@ public final class QuorumTransport implements PeerTransport {
                 }
             });
         } catch (RejectedExecutionException e) {
-            answer.fail(THREADS_MAX + " requests to the metadata log wait on this node, or it stops");
+            answer.fail(MAX_THREADS + " requests to the metadata log wait on this node, or it stops");
         }
         return answer.future();
     }
 
     @Override
     public byte[] call(int nodeId, String address, Kind kind, byte[] request) throws IOException {
-        PeerAddress to = placeOf(nodeId, address);
+        PeerAddress to = addressOf(nodeId, address);
         asked.put(to, nodeId);
         long timeoutMs = request.length / MIN_BYTES_PER_MS
                 + switch (kind) {
@@ -155,7 +164,7 @@ public final class QuorumTransport implements PeerTransport {
         } catch (ExecutionException e) {
             failed(nodeId, to, e);
             if (PeerVerticle.isRefusal(e)) {
-                tellIfGone(to, nodeId);
+                reportIfGone(to, nodeId);
             } else if (kind == Kind.APPEND_ENTRIES && e.getCause() instanceof TimeoutException) {
                 silent.accept(nodeId);
             }
@@ -184,24 +193,24 @@ public final class QuorumTransport implements PeerTransport {
     @Override
     public boolean isGone(int nodeId, String address) {
         try {
-            return peers.isGone(placeOf(nodeId, address))
+            return peers.isGone(addressOf(nodeId, address))
                     .toCompletionStage()
                     .toCompletableFuture()
                     .get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            return false; // no word is no refusal
+            return false; // a timeout does not prove that the node is gone
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }
     }
 
-    private PeerAddress placeOf(int nodeId, String admittedWith) {
+    private PeerAddress addressOf(int nodeId, String admittedWith) {
         return moved.apply(nodeId).orElseGet(() -> PeerAddress.parse(admittedWith));
     }
 
     @Override
     public void close() {
-        threads.shutdown(); // not now: an interrupt would close the file that is being written
+        threads.shutdown(); // not shutdownNow: an interrupt would close the file that is being written
     }
 }

@@ -16,8 +16,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one connection to another node's cluster port that is given away for a use of its own: dial, handshake, one request that says what for.
- * Nothing is sent by the other side after its answer until it is spoken to, so no byte of what follows is lost here. One event loop.
+ * Opens a dedicated connection to another node's cluster port: it connects, authenticates, and requests a kind of
+ * stream. After its response the peer sends nothing until the caller does, so no byte of the stream is lost here. Only
+ * one event loop uses it.
  */
 final class StreamDial {
 
@@ -47,8 +48,8 @@ final class StreamDial {
     }
 
     /**
-     * @param reads where the connection is to read to, from its first byte on
-     * @return the connection, on the event loop of the caller; fails if it cannot be had in time
+     * @param reads allocates the connection's read buffers
+     * @return the connection, on the caller's event loop; the future fails on a timeout
      */
     static Future<NetSocket> open(
             Vertx vertx,
@@ -76,7 +77,7 @@ final class StreamDial {
             return;
         }
         socket = dialled;
-        // Netty asks for it once, before the first read.
+        // Netty reads this setting only once, before the first read.
         ((NetSocketInternal) dialled).channelHandlerContext().channel().config().setRecvByteBufAllocator(reads);
         introduction = new OutboundHandshake(secret, tls, dialled);
         PeerFrames taken = new PeerFrames(dialled, this::take);
@@ -93,9 +94,9 @@ final class StreamDial {
             return;
         }
         switch (handshake.take(frame)) {
-            case GOES_ON -> {}
+            case IN_PROGRESS -> {}
             case DONE -> ask();
-            case NONSENSE -> fail(new IOException(to + " is no node"));
+            case INVALID -> fail(new IOException(to + " is no node"));
             case WRONG_SECRET -> fail(new IOException(to + " does not know the cluster's secret"));
         }
     }

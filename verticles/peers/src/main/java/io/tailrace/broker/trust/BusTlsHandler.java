@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 final class BusTlsHandler extends ByteToMessageDecoder {
 
-    /** The first byte of a TLS handshake. A message of the bus begins with its length, and none is that long. */
+    /** The first byte of a TLS handshake. A plaintext message begins with its length, which is never that large. */
     static final byte TLS_HANDSHAKE = 22;
 
     private static final Logger LOG = LoggerFactory.getLogger(BusTlsHandler.class);
@@ -45,7 +45,7 @@ final class BusTlsHandler extends ByteToMessageDecoder {
                                 ChannelFuture unused = channel.close();
                             }
                         },
-                        NodeTls.PATIENCE_MS,
+                        NodeTls.HANDSHAKE_TIMEOUT_MS,
                         TimeUnit.MILLISECONDS);
     }
 
@@ -63,7 +63,7 @@ final class BusTlsHandler extends ByteToMessageDecoder {
         }
         if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
             SslHandler handler = new SslHandler(tls.engine(false));
-            handler.setHandshakeTimeoutMillis(NodeTls.PATIENCE_MS);
+            handler.setHandshakeTimeoutMillis(NodeTls.HANDSHAKE_TIMEOUT_MS);
             handler.handshakeFuture().addListener(done -> {
                 if (!done.isSuccess() && !NodeTls.isHangUp(done.cause())) {
                     refused(
@@ -77,7 +77,7 @@ final class BusTlsHandler extends ByteToMessageDecoder {
             return;
         }
         asked = true;
-        channel.channel().config().setAutoRead(false); // nothing is kept for a stranger
+        channel.channel().config().setAutoRead(false); // buffer nothing for an unauthenticated peer
         older.isOneThere(isThere -> channel.executor().execute(() -> {
             if (isThere) {
                 channel.channel().config().setAutoRead(true);

@@ -27,10 +27,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Vert.x' own transport, with TLS on the connections of the event bus.
+ * Wraps Vert.x's transport to add TLS to the connections of the event bus.
  *
- * <p>The bus copies its settings by way of JSON, which can say neither that a certificate is in memory nor that a port takes plain connections too for a
- * while. So TLS is put into the connections before anything of Vert.x is: it sees what is decrypted.
+ * <p>The bus copies its options through JSON, which can express neither a certificate in memory nor a port that also
+ * accepts plaintext. So this class installs TLS ahead of Vert.x's handlers, which see only decrypted bytes.
  */
 public final class BusTransport implements Transport, io.vertx.core.spi.transport.Transport {
 
@@ -42,8 +42,8 @@ public final class BusTransport implements Transport, io.vertx.core.spi.transpor
     private final Predicate<InetSocketAddress> encrypted;
 
     /**
-     * @param port of this node's bus
-     * @param encrypted decides by its address whether a connection goes to the bus of a node that encrypts
+     * @param port the port of this node's event bus
+     * @param encrypted returns true for the bus address of a node that uses TLS
      */
     public BusTransport(NodeTls tls, OlderNodes older, int port, Predicate<InetSocketAddress> encrypted) {
         Transport best = Transport.nativeTransport();
@@ -66,7 +66,7 @@ public final class BusTransport implements Transport, io.vertx.core.spi.transpor
         };
     }
 
-    /** Looks at where a connection leads before it is made. */
+    /** Adds TLS to an outgoing connection if its target needs it. */
     private final class Dial extends ChannelOutboundHandlerAdapter {
         @Override
         public void connect(
@@ -82,14 +82,14 @@ public final class BusTransport implements Transport, io.vertx.core.spi.transpor
             channel.pipeline().remove(this);
         }
 
-        /** The connection is there when both sides have proved themselves: the bus begins to count then how long answers take. */
+        /** Completes the connect only after the handshake, because the bus starts its response timers then. */
         private void encrypt(
                 ChannelHandlerContext channel,
                 java.net.SocketAddress remote,
                 java.net.SocketAddress local,
                 ChannelPromise promise) {
             SslHandler handler = new SslHandler(tls.engine(true));
-            handler.setHandshakeTimeoutMillis(NodeTls.PATIENCE_MS);
+            handler.setHandshakeTimeoutMillis(NodeTls.HANDSHAKE_TIMEOUT_MS);
             channel.pipeline().addAfter(channel.name(), "node-tls", handler);
             channel.connect(remote, local, channel.newPromise()).addListener(dialled -> {
                 if (dialled.isSuccess()) {
@@ -187,7 +187,7 @@ public final class BusTransport implements Transport, io.vertx.core.spi.transpor
     }
 
     @Override
-    @SuppressWarnings("deprecation") // as Vert.x has it
+    @SuppressWarnings("deprecation") // as declared by Vert.x
     public DatagramChannel datagramChannel(InternetProtocolFamily family) {
         return real.datagramChannel(family);
     }

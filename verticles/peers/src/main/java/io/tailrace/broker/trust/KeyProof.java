@@ -19,7 +19,7 @@ import javax.crypto.spec.SecretKeySpec;
  */
 final class KeyProof {
 
-    /** As for passwords of SCRAM. */
+    /** The same iteration count as SCRAM's default. */
     private static final int ROUNDS = 4_096;
 
     private static final int KEY_BITS = 256;
@@ -43,7 +43,7 @@ final class KeyProof {
         }
     }
 
-    /** 64 hexadecimal digits. */
+    /** Returns the proof for a key, as 64 hexadecimal digits. */
     String of(PublicKey owned) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
@@ -54,7 +54,7 @@ final class KeyProof {
         }
     }
 
-    /** In time that does not depend on where the two differ. */
+    /** Checks a proof in constant time. */
     boolean isOf(PublicKey owned, String proofText) {
         return MessageDigest.isEqual(
                 of(owned).getBytes(StandardCharsets.UTF_8), proofText.getBytes(StandardCharsets.UTF_8));

@@ -19,7 +19,10 @@ final class KnownNodes extends X509ExtendedTrustManager {
     private final KeyProof proof;
     private volatile Optional<X509TrustManager> vouched;
 
-    /** @param vouched checks certificates that do not come from the secret; absent if there are none */
+    /**
+     * @param vouched the operator's trust manager, for certificates that are not derived from the secret; empty if none
+     *     is configured
+     */
     KnownNodes(KeyProof proof, Optional<X509TrustManager> vouched) {
         this.proof = proof;
         this.vouched = vouched;
@@ -29,7 +32,10 @@ final class KnownNodes extends X509ExtendedTrustManager {
         vouched = now;
     }
 
-    /** One node is sometimes the client and sometimes the server, so its certificate must be good for the former, as Kafka's own have to be. */
+    /**
+     * Checks every peer as a client. A node takes both roles, so its certificate must allow client authentication, as
+     * in Kafka.
+     */
     private void check(X509Certificate[] chain, String authType) throws CertificateException {
         if (chain.length > 0 && NodeCertificate.isProved(chain[0], proof)) {
             return;

@@ -16,8 +16,8 @@ import java.security.spec.ECGenParameterSpec;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * A key of this process alone, and a certificate that names its holder by a {@link KeyProof}. Made at each start, never stored.
- * Peers check only the proof, so the certificate has no authority and does not expire.
+ * A private key and a self-signed certificate whose subject is a {@link KeyProof}. Both are generated at each start,
+ * and never stored. Peers check only the proof, so the certificate has no authority and does not expire.
  */
 record NodeCertificate(PrivateKey key, X509Certificate certificate) {
 
@@ -61,7 +61,7 @@ record NodeCertificate(PrivateKey key, X509Certificate certificate) {
         }
     }
 
-    /** Whether the owner of this certificate's key knows the secret. */
+    /** Returns true if the certificate proves that its owner knows the secret. */
     static boolean isProved(X509Certificate shown, KeyProof proof) {
         String name = shown.getSubjectX500Principal().getName();
         return name.startsWith(NAME_BEGINS) && proof.isOf(shown.getPublicKey(), name.substring(NAME_BEGINS.length()));
@@ -71,7 +71,7 @@ record NodeCertificate(PrivateKey key, X509Certificate certificate) {
         return der(GENERALIZED_TIME, text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** A value in ASN.1's DER: tag, length, content. */
+    /** Encodes one ASN.1 value in DER: tag, length and content. */
     private static byte[] der(int tag, byte[]... parts) {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         for (byte[] part : parts) {

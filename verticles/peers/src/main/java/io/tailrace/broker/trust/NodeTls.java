@@ -29,18 +29,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeTls {
 
-    /** What is spoken between nodes. */
+    /** Determines whether connections between nodes use TLS. */
     public enum Mode {
-        /** Nothing is encrypted, as in releases that cannot. */
+        /** Plaintext only, as in releases without TLS. */
         OFF,
-        /** TLS with all nodes that can, plain with those that cannot. */
+        /** TLS with nodes that support it, and plaintext with the others. */
         AUTO,
-        /** TLS; nodes that cannot are refused. */
+        /** TLS only. Nodes that do not support it are refused. */
         REQUIRED
     }
 
     /** How long a peer may take to prove that it is a node. */
-    public static final long PATIENCE_MS = 10_000;
+    public static final long HANDSHAKE_TIMEOUT_MS = 10_000;
 
     static final Set<String> PROTOCOLS = Set.of("TLSv1.3");
 
@@ -72,16 +72,16 @@ public final class NodeTls {
         CIPHERS.forEach(options::addEnabledCipherSuite);
     }
 
-    /** With a certificate that is made, and tried, now. */
+    /** Returns settings with a newly generated certificate, which is tested by a handshake. */
     public static NodeTls of(String secret, Mode mode) {
         return of(secret, mode, new TlsStores(Optional.empty(), Optional.empty()));
     }
 
     /**
-     * With certificates of the operator's.
+     * Returns settings that also use the operator's certificates.
      *
-     * @param own what there is in it goes before what is made of the secret; trust is beside it
-     * @throws IllegalStateException a node would not believe its own certificate
+     * @param own its key replaces the generated one, and its trust store is used in addition to the secret
+     * @throws IllegalStateException if the node would not trust its own certificate
      */
     public static NodeTls of(String secret, Mode mode, TlsStores own) {
         return of(new KeyProof(secret), mode, own);
@@ -114,9 +114,10 @@ public final class NodeTls {
     }
 
     /**
-     * Shows and believes these certificates in handshakes from now on; open connections stay. Any thread; takes some milliseconds.
+     * Presents and trusts these certificates in future handshakes. Open connections stay. Thread-safe; blocks for a few
+     * milliseconds.
      *
-     * @throws IllegalStateException a node would not believe its own certificate; then all stays as it is
+     * @throws IllegalStateException if the node would not trust its own certificate; the old settings then stay
      */
     public void renew(TlsStores own) {
         Identity changing = identity;
@@ -154,17 +155,17 @@ public final class NodeTls {
         return mode == Mode.REQUIRED;
     }
 
-    /** For connections that this node makes. */
+    /** Returns the options for outgoing connections. */
     public ClientSSLOptions client() {
         return client;
     }
 
-    /** For connections that other nodes make. */
+    /** Returns the options for incoming connections. */
     public ServerSSLOptions server() {
         return server;
     }
 
-    /** Whether the other side hung up in the middle of the handshake, as nodes do that stop or have waited for too long. */
+    /** Returns true if the peer disconnected during the handshake, as a node does when it stops or times out. */
     public static boolean isHangUp(Throwable failure) {
         for (Throwable it = failure; it != null; it = it.getCause()) {
             if (it instanceof ClosedChannelException
@@ -175,7 +176,7 @@ public final class NodeTls {
         return false;
     }
 
-    /** For connections that are not Vert.x'. Only if it is on. */
+    /** Creates an engine for a connection outside Vert.x. TLS must be on. */
     public SSLEngine engine(boolean dials) {
         SSLContext context = engines;
         if (context == null) {

@@ -32,14 +32,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class OlderNodes {
 
-    /** What is asked; and the answer of a node that encrypts. */
+    /** The probe, and also the response of a node that supports TLS. */
     public static final byte[] QUESTION = "TLS".getBytes(StandardCharsets.US_ASCII);
 
     private static final Logger LOG = LoggerFactory.getLogger(OlderNodes.class);
 
     private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final int ANSWER_TIMEOUT_MS = 2_000;
-    private static final long REMEMBERED_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final NodeTls tls;
     private final List<InetSocketAddress> listed;
@@ -47,18 +47,18 @@ public final class OlderNodes {
     private @Nullable CompletableFuture<Boolean> asked;
     private long askedNanos;
 
-    /** @param listed the membership ports of all nodes that are known beforehand, unresolved; a name may stand for several */
+    /** @param listed the unresolved membership addresses of all configured nodes; a name may resolve to several */
     public OlderNodes(NodeTls tls, Collection<InetSocketAddress> listed) {
         this.tls = tls;
         this.listed = List.copyOf(listed);
     }
 
-    /** Registers a node that is a member, wherever it was listed. */
+    /** Registers a member, which need not be among the configured nodes. */
     public void member(int nodeId, InetSocketAddress membershipPort) {
         members.put(nodeId, membershipPort);
     }
 
-    /** Whether a node cannot encrypt. Blocks until it has answered; one that does not is taken for one that can. */
+    /** Returns true if a node does not support TLS. Blocks for its response; without one, it assumes support. */
     public boolean isOlder(InetSocketAddress membershipPort) {
         if (tls.isRequired() || membershipPort.isUnresolved()) {
             return false;
@@ -76,7 +76,7 @@ public final class OlderNodes {
     }
 
     /**
-     * Asks whether any of the nodes that this one knows cannot encrypt, now or a moment ago. Does not block.
+     * Checks whether any known node lacks TLS. The result may be two seconds old. Does not block.
      *
      * @param onResult called on any thread
      */
@@ -93,7 +93,7 @@ public final class OlderNodes {
             return CompletableFuture.completedFuture(false);
         }
         CompletableFuture<Boolean> last = asked;
-        if (last != null && (!last.isDone() || System.nanoTime() - askedNanos < REMEMBERED_NS)) {
+        if (last != null && (!last.isDone() || System.nanoTime() - askedNanos < CACHE_NANOS)) {
             return last;
         }
         askedNanos = System.nanoTime();

@@ -9,7 +9,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Shows one certificate, whatever the other side asks for. */
+/** A key manager that always presents the node's generated certificate. */
 final class OwnKey extends X509ExtendedKeyManager {
 
     private static final String ALIAS = "node";

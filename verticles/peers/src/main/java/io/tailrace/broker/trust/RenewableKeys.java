@@ -9,7 +9,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** What this node shows in handshakes, which may be something else from one to the next. A handshake that is under way fails, and is made again. */
+/** A key manager whose certificate can be replaced. A handshake in progress may then fail, and is retried. */
 final class RenewableKeys extends X509ExtendedKeyManager {
 
     private volatile X509ExtendedKeyManager now;

@@ -12,7 +12,7 @@ import javax.net.ssl.SSLException;
  */
 final class TlsWarmUp {
 
-    private static final int STEPS_MAX = 100;
+    private static final int MAX_STEPS = 100;
 
     private TlsWarmUp() {}
 
@@ -22,7 +22,7 @@ final class TlsWarmUp {
         ByteBuffer toClient = ByteBuffer.allocate(bytes);
         try {
             client.beginHandshake();
-            for (int step = 0; step < STEPS_MAX && !(isDone(client) && isDone(server)); step++) {
+            for (int step = 0; step < MAX_STEPS && !(isDone(client) && isDone(server)); step++) {
                 act(client, toClient, toServer);
                 act(server, toServer, toClient);
             }
@@ -40,14 +40,14 @@ final class TlsWarmUp {
                 && !engine.getSession().getProtocol().equals("NONE");
     }
 
-    private static void act(SSLEngine engine, ByteBuffer heard, ByteBuffer said) throws SSLException {
+    private static void act(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
         switch (engine.getHandshakeStatus()) {
-            case NEED_WRAP -> engine.wrap(ByteBuffer.allocate(0), said);
+            case NEED_WRAP -> engine.wrap(ByteBuffer.allocate(0), out);
             case NEED_TASK -> engine.getDelegatedTask().run();
             case NEED_UNWRAP, NEED_UNWRAP_AGAIN, NOT_HANDSHAKING, FINISHED -> {
-                heard.flip();
-                engine.unwrap(heard, ByteBuffer.allocate(engine.getSession().getApplicationBufferSize()));
-                heard.compact();
+                in.flip();
+                engine.unwrap(in, ByteBuffer.allocate(engine.getSession().getApplicationBufferSize()));
+                in.compact();
             }
         }
     }
