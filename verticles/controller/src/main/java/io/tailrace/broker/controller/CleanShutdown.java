@@ -9,12 +9,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The broker epoch of a node that was stopped cleanly, and the ids of its log directories, a line each, in the file {@code clean-shutdown.epoch}
- * beside the metadata log. It says that nothing
- * which the node confirmed under that epoch is missing from its disks (KIP-966). Written last of all at a clean stop.
+ * The file {@code clean-shutdown.epoch} beside the metadata log, which a clean stop writes last. It holds the broker
+ * epoch and the ids of the log directories, one on each line. It proves that no record acknowledged in that epoch is
+ * missing from the disks (KIP-966).
  *
- * <p>Forgotten only when the node has registered: a node that is stopped again before that has confirmed nothing since, and is as clean as it was. A
- * note that a crash leaves behind does no harm, as the registration that followed has a newer epoch, and the controller compares.
+ * <p>The file is deleted only after the next registration. A node that stops before then has acknowledged nothing new,
+ * so it is still clean. A file left by a crash is harmless, because the controller compares its epoch with the newer
+ * registration.
  */
 public final class CleanShutdown {
 
@@ -23,8 +24,10 @@ public final class CleanShutdown {
     private CleanShutdown() {}
 
     /**
-     * @param directoryIds of the log directories that are there now
-     * @return the epoch, or -1 if the last stop was not clean, there was none, or one of the directories of then is not there
+     * Reads the file.
+     *
+     * @param directoryIds the ids of the current log directories
+     * @return the epoch, or -1 if there was no clean stop or one of its directories is missing
      */
     public static long read(Path dir, List<String> directoryIds) throws IOException {
         Path file = dir.resolve(FILE);
@@ -38,11 +41,11 @@ public final class CleanShutdown {
         try {
             return Long.parseLong(noted.get(0));
         } catch (NumberFormatException damaged) {
-            return -1; // as good as none: the node is trusted with less, not with more
+            return -1; // treated as an unclean stop, which is the safe side
         }
     }
 
-    /** The directories that the node had at its last clean stop; none if it is not known. */
+    /** Returns the directory ids of the last clean stop, or an empty list if there was none. */
     static List<String> directoryIds(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         if (!Files.exists(file)) {
@@ -60,7 +63,7 @@ public final class CleanShutdown {
         }
     }
 
-    /** @param directoryIds of the log directories, all of them sound */
+    /** @param directoryIds the ids of the log directories, which must all be online */
     public static void leave(Path dir, long brokerEpoch, List<String> directoryIds) throws IOException {
         String text = brokerEpoch + "\n" + String.join("\n", directoryIds) + "\n";
         SyncedFile.write(dir.resolve(FILE), text.getBytes(StandardCharsets.UTF_8));

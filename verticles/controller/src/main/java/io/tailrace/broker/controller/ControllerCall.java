@@ -5,15 +5,15 @@ import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.QuorumView;
 
-/** What goes over the bus to the controller and back. */
+/** The event bus messages to and from the controller. */
 sealed interface ControllerCall {
 
-    /** The name of the codec that carries them. */
+    /** The name of their codec. */
     String CODEC = "tailrace.controller";
 
     record Ask(ControllerRequest request) implements ControllerCall {}
 
-    /** @param version of the image that includes the reply's changes */
+    /** @param version the version of the image that includes the reply's changes */
     record Answer(ControllerReply reply, long version) implements ControllerCall {}
 
     /** Asks a node for its view of the voters and observers of the metadata log. */
@@ -22,10 +22,10 @@ sealed interface ControllerCall {
     record Quorum(QuorumView view) implements ControllerCall {}
 
     /**
-     * A node is to vote in the metadata log, or not to. Answered by {@link Answer}.
+     * Gives a node a vote in the metadata log, or removes it. The response is an {@link Answer}.
      *
-     * @param directoryId of the node's folder that has the log
-     * @param repeated whether the same was asked before and may have been done
+     * @param directoryId the id of the node's directory that holds the log
+     * @param repeated true if an earlier attempt may already have succeeded
      */
     record AskVote(int nodeId, String directoryId, boolean votes, boolean repeated) implements ControllerCall {}
 }

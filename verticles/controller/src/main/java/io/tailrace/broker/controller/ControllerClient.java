@@ -10,27 +10,28 @@ import io.vertx.core.Future;
 public interface ControllerClient {
 
     /**
-     * Asks the controller.
+     * Sends a request to the controller.
      *
      * <p>The reply comes when this node has applied the change. So a caller that creates a topic finds it in the
      * {@code MetadataView} afterwards.
      *
-     * @param timeoutMs how long to wait at most; 1 or more
-     * @return the reply that {@link ControllerRequest} names for the request, or {@link ControllerReply.Refused}: with REQUEST_TIMED_OUT when
-     *     time ran out, in which case the change may still happen. Fails only by a bug. Completes on the caller's context, if it has one.
+     * @param timeoutMs the maximum wait; at least 1
+     * @return the reply that {@link ControllerRequest} names for the request, or {@link ControllerReply.Refused}: with
+     *     REQUEST_TIMED_OUT when time ran out, in which case the change may still happen. Fails only by a bug.
+     *     Completes on the caller's context, if it has one.
      */
     Future<ControllerReply> submit(ControllerRequest request, long timeoutMs);
 
-    /** The voters and observers of the metadata log, as its leader sees them; fails on a timeout. */
+    /** Returns the voters and observers of the metadata log, as its leader sees them. Fails on a timeout. */
     default Future<QuorumView> describeQuorum(long timeoutMs) {
         return Future.failedFuture("the controller cannot be asked for its quorum");
     }
 
     /**
-     * Has a node that observes the metadata log vote in it, or one that votes observe; answered by {@link ControllerReply.Done}, else as {@link
-     * #submit}.
+     * Promotes an observer of the metadata log to a voter, or demotes a voter. The reply is
+     * {@link ControllerReply.Done}; errors are as for {@link #submit}.
      *
-     * @param directoryId of the node's folder that has the log
+     * @param directoryId the id of the node's directory that holds the log
      */
     default Future<ControllerReply> setVote(int nodeId, String directoryId, boolean votes, long timeoutMs) {
         return Future.failedFuture("the controller cannot be asked for its quorum");

@@ -19,15 +19,15 @@ final class Decommission {
 
     private static final Logger LOG = LoggerFactory.getLogger(Decommission.class);
 
-    /** Less than a client waits for its answer. */
-    private static final long PATIENCE_MS = 20_000;
+    /** Shorter than an admin client's request timeout. */
+    private static final long TIMEOUT_MS = 20_000;
 
     private final int nodeId;
     private final MetadataLog log;
     private final QuorumChange change;
     private final int votersMost;
 
-    /** @param votersMost how many nodes are to vote */
+    /** @param votersMost the maximum number of voters */
     Decommission(int nodeId, MetadataLog log, int votersMost) {
         this.nodeId = nodeId;
         this.log = log;
@@ -36,11 +36,11 @@ final class Decommission {
     }
 
     /**
-     * Done when the node keeps the log no longer; at once if it never did. A controller that is to take out itself hands over first, and fails
-     * with {@link QuorumChange.ElsewhereException}.
+     * Completes when the node is no longer a member of the metadata log. A controller cannot remove itself, so it
+     * resigns and fails with {@link QuorumChange.ElsewhereException}.
      */
     Future<Void> expel(Vertx vertx, int leaving) {
-        return change.make(vertx, "node=" + leaving, PATIENCE_MS, (quorum, again) -> expel(vertx, leaving, quorum));
+        return change.make(vertx, "node=" + leaving, TIMEOUT_MS, (quorum, again) -> expel(vertx, leaving, quorum));
     }
 
     private Future<Void> expel(Vertx vertx, int leaving, QuorumView quorum) {

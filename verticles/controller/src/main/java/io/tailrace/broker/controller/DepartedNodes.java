@@ -21,7 +21,7 @@ final class DepartedNodes {
 
     private final long lostMs;
 
-    /** By node id. */
+    /** The time since which each node has been away, by node id. */
     private final Map<Integer, Long> awaySinceMs = new HashMap<>();
 
     DepartedNodes(long replacementMs) {

@@ -15,25 +15,26 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Which data directories the node had when it last started: their ids, and where they were, in the file {@code node.directories} of each of them.
+ * The ids and paths of the data directories at the node's last start. Each directory stores the list in
+ * {@code node.directories}.
  *
- * <p>An empty directory is normal for a new node or an added directory. If another directory is missing, most likely a disk is
- * not mounted. Starting there would serve its partitions empty, and hide their records when the disk is back.
+ * <p>An empty directory is normal for a new node or an added directory. If another directory is missing, most likely a
+ * disk is not mounted. Starting there would serve its partitions empty, and hide their records when the disk is back.
  *
- * @param byId where each directory was; empty if that is not known
+ * @param byId the path of each directory, or an empty string if it is unknown
  */
 record DirectoryList(Map<String, String> byId) {
 
     static final String FILE = "node.directories";
 
-    /** A directory where the operator puts this file begins empty. */
+    /** An operator creates this file to let a directory start empty. */
     static final String BEGIN_EMPTY = "begin-empty";
 
-    /** What all directories that are there say. */
+    /** Merges the lists of all existing directories. */
     static DirectoryList read(List<Path> dirs) throws IOException {
         Map<String, String> byId = new LinkedHashMap<>();
         for (Path dir : dirs) {
-            // A node that was stopped by the first release has no list, but noted the ids.
+            // The first release wrote no list, but its clean stop recorded the ids.
             for (String id : CleanShutdown.directoryIds(dir)) {
                 byId.putIfAbsent(id, "");
             }
@@ -51,7 +52,11 @@ record DirectoryList(Map<String, String> byId) {
         return new DirectoryList(byId);
     }
 
-    /** @param found what each directory says that it is */
+    /**
+     * Throws if a known directory is missing and an empty one has taken its place.
+     *
+     * @param found the properties of each directory
+     */
     void refuseLost(List<Path> dirs, List<Optional<MetaProperties>> found) throws IOException {
         Set<String> missing = new HashSet<>(byId.keySet());
         found.stream().flatMap(Optional::stream).forEach(it -> missing.remove(it.directoryId()));
@@ -78,7 +83,7 @@ record DirectoryList(Map<String, String> byId) {
         return places.isEmpty() ? "" : " (it was " + String.join(", ", places) + ")";
     }
 
-    /** Notes the directories of this start, if anything has changed. */
+    /** Stores the directories of this start, if they have changed. */
     void write(List<Path> dirs, List<MetaProperties> claimed) throws IOException {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < dirs.size(); i++) {

@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shows the controller that this node lives, and asks it to be let go when the node stops. One heartbeat is under way at any time; the next
- * follows after the interval.
+ * Sends this node's heartbeats to the controller, and requests permission to stop. At most one heartbeat is in flight.
  *
- * <p>Two replies end that. STALE_BROKER_EPOCH means that another registration replaced this one, perhaps a late one of an earlier
- * start; the node registers again. BROKER_ID_NOT_REGISTERED means that the node was removed from the cluster; it stops.
+ * <p>Two replies need special handling. STALE_BROKER_EPOCH means that another registration replaced this one, perhaps a
+ * late one of an earlier start; the node registers again. BROKER_ID_NOT_REGISTERED means that the node was removed from
+ * the cluster; it stops.
  *
  * <p>Its state belongs to one context; methods are called from any thread.
  */
@@ -50,32 +50,32 @@ final class Heartbeat {
     private final Promise<Void> released = Promise.promise();
     private volatile long brokerEpoch;
 
-    /** When the last heartbeat was sent that was taken, by {@link System#nanoTime}; when this began if none was yet. */
-    private volatile long takenNanos = System.nanoTime();
+    /** The {@link System#nanoTime} at which the last accepted heartbeat was sent. Initially the time of creation. */
+    private volatile long acceptedNanos = System.nanoTime();
 
     /** The controller that got the last heartbeat. */
     private final AtomicInteger controller;
 
-    /** Of the timer that looks at this node's load. */
-    private @Nullable Long lookId;
+    /** The id of the timer that samples this node's load. */
+    private @Nullable Long sampleTimerId;
 
-    /** Of the next heartbeat; none while one is under way. */
+    /** The id of the timer for the next heartbeat, or null while one is in flight. */
     private @Nullable Long timerId;
 
     private boolean wantShutdown;
     private boolean fenced = true;
 
-    /** There is news that the heartbeat in flight does not carry. */
+    /** True if the state has changed since the heartbeat in flight was sent. */
     private boolean again;
 
     private boolean stopped;
-    private boolean complained;
+    private boolean warned;
     private Optional<LoadReport> load = Optional.empty();
 
     /**
-     * @param context where it runs: the controller's, so that its own node's heartbeat wakes no second thread
-     * @param features the highest level of each feature that this node knows
-     * @param registration registers this start of the node again; its broker epoch
+     * @param context the controller's context, so that a local heartbeat wakes no second thread
+     * @param features the highest level of each feature that this node supports
+     * @param registration registers this process again, and returns the new broker epoch
      * @param expelled called once, with the reason, when this node no longer belongs to the cluster
      */
     Heartbeat(
@@ -102,14 +102,14 @@ final class Heartbeat {
         this.controller = new AtomicInteger(images.image().controllerId());
     }
 
-    /** Heartbeats report the load of this node too; to be called before {@link #start}. */
+    /** Adds this node's load to its heartbeats. Call this before {@link #start}. */
     void reporting(LoadReport report) {
         load = Optional.of(report);
     }
 
     void start() {
         context.runOnContext(any -> {
-            load.ifPresent(it -> lookId = it.start(vertx));
+            load.ifPresent(it -> sampleTimerId = it.start(vertx));
             beat();
         });
         images.onChange(image -> {
@@ -137,17 +137,17 @@ final class Heartbeat {
         }
     }
 
-    /** Of the registration that is in force, as far as this node knows. */
+    /** Returns the epoch of this node's latest registration. */
     long brokerEpoch() {
         return brokerEpoch;
     }
 
-    /** How old the last heartbeat is that the controller is known to have taken. */
+    /** Returns the age of the last heartbeat that the controller accepted. */
     long silentMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - takenNanos);
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - acceptedNanos);
     }
 
-    /** Asks to be relieved of all leadership. Done when the controller says that the node may stop. */
+    /** Asks the controller to move all leadership away. Completes when the node may stop. */
     Future<Void> leave() {
         context.runOnContext(any -> {
             wantShutdown = true;
@@ -159,8 +159,8 @@ final class Heartbeat {
     void stop() {
         context.runOnContext(any -> {
             stopped = true;
-            if (lookId != null) {
-                vertx.cancelTimer(lookId);
+            if (sampleTimerId != null) {
+                vertx.cancelTimer(sampleTimerId);
             }
         });
     }
@@ -182,7 +182,7 @@ final class Heartbeat {
         long sentNanos = System.nanoTime();
         client.submit(beat, Math.max(1_000, 4 * intervalMs))
                 .compose(reply -> answered(reply, sentNanos))
-                .onFailure(failure -> complain(failure.toString()))
+                .onFailure(failure -> warnOnce(failure.toString()))
                 .onComplete(any -> context.runOnContext(now -> later()));
     }
 
@@ -195,8 +195,8 @@ final class Heartbeat {
         }
         switch (error) {
             case NONE -> {
-                complained = false;
-                takenNanos = sentNanos;
+                warned = false;
+                acceptedNanos = sentNanos;
                 HeartbeatTaken taken = (HeartbeatTaken) reply;
                 fenced = taken.fenced();
                 if (taken.shouldShutDown()) {
@@ -220,14 +220,14 @@ final class Heartbeat {
                 released.tryComplete();
                 expelled.accept("Node " + nodeId + " was taken out of the cluster. To bring it back, start it again.");
             }
-            default -> complain(reply.toString());
+            default -> warnOnce(reply.toString());
         }
         return Future.succeededFuture();
     }
 
-    private void complain(String why) {
-        if (!complained) {
-            complained = true;
+    private void warnOnce(String why) {
+        if (!warned) {
+            warned = true;
             LOG.warn(
                     "node={} brokerEpoch={} the controller rejected this node's heartbeat: {}",
                     nodeId,

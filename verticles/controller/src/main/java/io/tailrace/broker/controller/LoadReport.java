@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports to the controller how large the partitions of this node are and how much space is left, a part with each
- * heartbeat. What has not changed by some percent is not sent again.
+ * Reports this node's partition sizes and free space to the controller, one part with each heartbeat. A value is sent
+ * again only after it has changed by a few percent.
  *
  * <p>On the context of the heartbeat.
  */
@@ -36,18 +36,18 @@ final class LoadReport {
 
     private static final Logger LOG = LoggerFactory.getLogger(LoadReport.class);
 
-    private static final long LOOK_MS = 10_000;
+    private static final long SAMPLE_INTERVAL_MS = 10_000;
 
-    /** Partitions in one heartbeat: some 90 kB. */
-    private static final int MOST_AT_ONCE = 2_000;
+    /** The maximum number of partitions in one heartbeat, which is about 90 kB. */
+    private static final int MAX_PARTITIONS = 2_000;
 
-    /** Traffic is that of some minutes: a short burst moves no leader. */
+    /** Traffic is averaged over this time, so that a short burst moves no leader. */
     private static final double AVERAGED_SECONDS = 300;
 
-    /** Sizes are rounded up to this, or to a sixteenth. */
-    private static final long LEAST_STEP = 4_096;
+    /** Values are rounded up to a multiple of this, or of a sixteenth of their magnitude if that is larger. */
+    private static final long MIN_STEP = 4_096;
 
-    /** What clients wrote to a partition until a time. */
+    /** The bytes that clients had written to a partition at a time, and their average rate. */
     private record Written(long bytes, long atNanos, double perSecond) {}
 
     private final Bus bus;
@@ -62,11 +62,11 @@ final class LoadReport {
     private Deque<Map.Entry<PartitionKey, NodeLoad.Replica>> unsent = new ArrayDeque<>();
     private long usedBytes;
     private long freeBytes;
-    private long looks;
-    private boolean looking;
+    private long samples;
+    private boolean sampling;
     private boolean fromStart = true;
 
-    /** @param minFreeBytes {@code log.dir.min.free.bytes}: producers may not use it */
+    /** @param minFreeBytes {@code log.dir.min.free.bytes}, which does not count as free */
     LoadReport(Bus bus, MetadataPublisher images, int nodeId, long minFreeBytes) {
         this.bus = bus;
         this.images = images;
@@ -74,27 +74,27 @@ final class LoadReport {
         this.minFreeBytes = minFreeBytes;
     }
 
-    /** Looks at the logs now, and every few seconds. Returns the timer. */
+    /** Samples the logs now and every few seconds. Returns the id of the timer. */
     long start(Vertx vertx) {
-        look();
-        return Metronome.setPeriodic(vertx, LOOK_MS, this::look);
+        sample();
+        return Metronome.setPeriodic(vertx, SAMPLE_INTERVAL_MS, this::sample);
     }
 
-    /** What the next heartbeat takes. */
+    /** Returns the part of the report for the next heartbeat. */
     NodeLoad next() {
         List<NodeLoad.Replica> part = new ArrayList<>();
-        while (!unsent.isEmpty() && part.size() < MOST_AT_ONCE) {
+        while (!unsent.isEmpty() && part.size() < MAX_PARTITIONS) {
             Map.Entry<PartitionKey, NodeLoad.Replica> replica = unsent.removeFirst();
             sent.put(replica.getKey(), replica.getValue());
             part.add(replica.getValue());
         }
         NodeLoad load =
-                new NodeLoad(looks, usedBytes, freeBytes, fromStart, looks > 0 && unsent.isEmpty(), part, copying);
+                new NodeLoad(samples, usedBytes, freeBytes, fromStart, samples > 0 && unsent.isEmpty(), part, copying);
         fromStart = false;
         return load;
     }
 
-    /** The controller has taken the last report. Returns whether the next one should follow at once. */
+    /** Handles the controller's reply to a report. Returns true if the next part should follow at once. */
     boolean answered(HeartbeatTaken answer) {
         images.moves(answer.moves());
         warn(answer.slowCopies());
@@ -124,15 +124,15 @@ final class LoadReport {
         }
     }
 
-    private void look() {
-        if (looking) {
+    private void sample() {
+        if (sampling) {
             return;
         }
-        looking = true;
+        sampling = true;
         Future.all(bus.askAll(new DescribePartitions()))
                 .onSuccess(all -> take(all.list(), System.nanoTime()))
                 .onFailure(failure -> LOG.debug("node={} could not look at its logs", nodeId, failure))
-                .onComplete(any -> looking = false);
+                .onComplete(any -> sampling = false);
     }
 
     private void take(List<DescribePartitions.Reply> shards, long nowNanos) {
@@ -149,7 +149,7 @@ final class LoadReport {
                 if (partition != null && partition.leader() == nodeId) {
                     Written now = written(key, log, nowNanos);
                     traffic.put(key, now);
-                    // Exact while it moves: what a copy lacks is the difference of two sizes.
+                    // The size is exact during a move, because progress is the difference between two sizes.
                     boolean moves = !partition.addingReplicas().isEmpty();
                     leading.put(
                             key,
@@ -161,7 +161,7 @@ final class LoadReport {
                 } else if (partition != null
                         && partition.addingReplicas().contains(nodeId)
                         && !partition.isr().contains(nodeId)
-                        && added.size() < MOST_AT_ONCE) {
+                        && added.size() < MAX_PARTITIONS) {
                     added.add(new NodeLoad.Replica(key.topicId(), key.partition(), log.bytes(), 0));
                 }
             }
@@ -171,7 +171,7 @@ final class LoadReport {
         copying = added;
         usedBytes = used;
         freeBytes = freeBytes(shards);
-        looks++;
+        samples++;
         sent.keySet().retainAll(leading.keySet());
         compare();
     }
@@ -216,7 +216,7 @@ final class LoadReport {
     }
 
     static long rounded(long bytes) {
-        long step = Math.max(LEAST_STEP, Long.highestOneBit(bytes) >> 4);
+        long step = Math.max(MIN_STEP, Long.highestOneBit(bytes) >> 4);
         return (bytes + step - 1) / step * step;
     }
 }

@@ -29,18 +29,18 @@ import org.apache.kafka.common.Uuid;
  */
 public record MetaProperties(String clusterId, int nodeId, String directoryId) {
 
-    /** The file's name. */
     public static final String FILE = "meta.properties";
 
     private static final String VERSION = "1";
 
     /**
-     * Makes the directories this node's, or finds that they are.
+     * Claims the directories for this node, or verifies that they belong to it.
      *
-     * @param dirs the data directories; made if missing
-     * @param clusterId what the operator set; empty to take what the directories say, or a new random one
-     * @return by directory, in the same order; all of one cluster and node
-     * @throws IOException if one is not this node's, has lost what was in it, cannot be read, or cannot be written; the message is for the operator
+     * @param dirs the data directories; missing ones are created
+     * @param clusterId the configured id; if empty, the id in the directories or a new random one is used
+     * @return the properties of each directory, in the same order
+     * @throws IOException if a directory belongs to another node, has lost its data, or cannot be read or written; the
+     *     message is meant for the operator
      */
     public static List<MetaProperties> claim(List<Path> dirs, int nodeId, Optional<String> clusterId)
             throws IOException {
@@ -62,7 +62,7 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
             if (existing.isPresent()) {
                 existing.get().check(dir, nodeId, cluster);
             } else {
-                refuseStrangers(dir);
+                rejectUnownedData(dir);
             }
             claimed.add(existing.orElseGet(
                     () -> new MetaProperties(cluster, nodeId, Uuid.randomUuid().toString())));
@@ -76,7 +76,7 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
         return claimed;
     }
 
-    /** What the first directory that has the file says; empty if none has. Changes nothing. */
+    /** Returns the properties of the first directory that has the file, or empty if none has. Changes nothing. */
     public static Optional<MetaProperties> find(List<Path> dirs) throws IOException {
         for (Path dir : dirs) {
             Optional<MetaProperties> found = read(dir);
@@ -123,7 +123,10 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
         }
     }
 
-    /** Kafka's file looks like ours, but its metadata log has another name and its logs are not to be written by two programs in turn. */
+    /**
+     * Rejects a directory of Apache Kafka. Its properties file looks the same, but its metadata log differs, and two
+     * programs must not share logs.
+     */
     private static void refuseKafka(Path dir) throws IOException {
         if (Files.isDirectory(dir.resolve("__cluster_metadata-0"))) {
             throw new IOException("The data in " + dir
@@ -132,8 +135,8 @@ public record MetaProperties(String clusterId, int nodeId, String directoryId) {
         }
     }
 
-    /** Without the file there must be no data: either the file was removed, or the data was never ours. */
-    private static void refuseStrangers(Path dir) throws IOException {
+    /** Rejects a directory that has data but no properties file, because the owner of the data is unknown. */
+    private static void rejectUnownedData(Path dir) throws IOException {
         try (var children = Files.newDirectoryStream(dir, Files::isDirectory)) {
             for (Path child : children) {
                 String name = child.getFileName().toString();

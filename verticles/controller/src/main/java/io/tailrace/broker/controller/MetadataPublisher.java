@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Shows the node's threads the newest image. One thread publishes, the controller's; any thread reads and listens.
+ * Publishes the newest metadata image to the node's threads. Only the controller's thread publishes; any thread may
+ * read and listen.
  */
 public final class MetadataPublisher implements MetadataView {
 
@@ -52,7 +53,7 @@ public final class MetadataPublisher implements MetadataView {
         return deletedAtStart.contains(topicId);
     }
 
-    /** The node serves: its shards see each image from now on. */
+    /** Marks the end of the start. From now on the shards see every image. */
     void started() {
         isStarting = false;
     }
@@ -67,7 +68,7 @@ public final class MetadataPublisher implements MetadataView {
         }
     }
 
-    /** The newest image as the metadata log keeps it. On any thread; takes time in proportion to the image. */
+    /** Encodes the newest image as a snapshot. Thread-safe; the time is proportional to the image's size. */
     MetadataLog.Snapshot snapshot() {
         Published now = newest;
         return new MetadataLog.Snapshot(now.position(), ImageSnapshot.encode(now.image()));

@@ -16,10 +16,11 @@ import java.util.TreeMap;
 /**
  * The features that this program supports and advertises, by Kafka's names (KIP-584).
  *
- * <p>Clients act on some of them, so a feature is listed when it is there and not before. {@code metadata.version} says up to which of Kafka's
- * releases tools may take this cluster for: 7 is 3.3, 30 is 4.3. {@code group.version} 1 is the consumer group protocol of KIP-848. {@code
- * transaction.version} 2 gives each transaction an epoch of its own (KIP-890); 0 and 1 are the same here. {@code
- * streams.version} 1 is groups of Kafka Streams (KIP-1071). {@code share.version} 1 is share groups (KIP-932), 2 adds their dead letters (KIP-1191).
+ * <p>Clients act on these levels, so only implemented features are listed. {@code metadata.version} gives the Kafka
+ * release that tools assume: 7 is 3.3, 30 is 4.3. {@code group.version} 1 is the consumer group protocol of KIP-848.
+ * {@code transaction.version} 2 gives each transaction an epoch of its own (KIP-890); 0 and 1 are the same here.
+ * {@code streams.version} 1 is groups of Kafka Streams (KIP-1071). {@code share.version} 1 is share groups (KIP-932), 2
+ * adds their dead letters (KIP-1191).
  */
 public final class NodeFeatures {
 
@@ -32,12 +33,16 @@ public final class NodeFeatures {
 
     private NodeFeatures() {}
 
-    /** What the controller of a new cluster starts with and may raise to. */
+    /** Returns the initial and the highest level of each feature for a new cluster. */
     public static Map<String, FeatureLevels> levels() {
         return LEVELS;
     }
 
-    /** @param stores whether this node keeps partitions; the levels that it registers with say so if not */
+    /**
+     * Returns the levels that this node registers with.
+     *
+     * @param stores false for a node that stores no partitions
+     */
     public static Map<String, FeatureLevels> levels(boolean stores) {
         Map<String, FeatureLevels> all = new HashMap<>(LEVELS);
         all.put(MirrorState.FEATURE, new FeatureLevels((short) 0, MirrorState.SEALED_LOGINS, (short) 0));
@@ -49,7 +54,7 @@ public final class NodeFeatures {
         return all;
     }
 
-    /** The features for ApiVersions. */
+    /** Returns the features for ApiVersions. */
     public static BrokerFeatures advertised(ClusterImage image) {
         SortedMap<String, Range> supported = new TreeMap<>();
         LEVELS.forEach((name, levels) -> supported.put(name, new Range(levels.lowest(), levels.highest())));

@@ -31,7 +31,10 @@ final class ShutdownWait {
     private long seconds;
     private int secondsWithoutController;
 
-    /** @param needing returns up to so many partitions that would have too few replicas in sync without this node */
+    /**
+     * @param needing returns at most the given number of partitions that would have too few in-sync replicas without
+     *     this node
+     */
     ShutdownWait(int nodeId, long timeoutMs, BooleanSupplier hasController, IntFunction<List<TopicPartition>> needing) {
         this.nodeId = nodeId;
         this.timeoutMs = timeoutMs;

@@ -27,19 +27,22 @@ import org.slf4j.LoggerFactory;
 final class VoteKeeper {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoteKeeper.class);
-    private static final long PATIENCE_MS = 10_000;
+    private static final long TIMEOUT_MS = 10_000;
 
     private final int nodeId;
     private final MetadataLog log;
     private final QuorumChange change;
     private final int votersMost;
 
-    /** Nodes that took part in the log when this node began to lead it, or that were offered a vote since; empty while another node leads. */
+    /**
+     * The members at the time this node became leader, and the nodes that were offered a vote since. Empty while
+     * another node leads.
+     */
     private final Set<Integer> settled = new HashSet<>();
 
     private record Stopping(long sinceNanos, long lastNanos) {}
 
-    /** By node: when it first asked to stop, and last. */
+    /** The times of each node's first and latest request to stop. */
     private final Map<Integer, Stopping> stopping = new HashMap<>();
 
     private boolean moving;
@@ -51,12 +54,12 @@ final class VoteKeeper {
         this.votersMost = votersMost;
     }
 
-    /** Nodes that vote in the metadata log. */
+    /** Returns the voters of the metadata log. */
     Set<Integer> voters() {
         return log.describe().voters().stream().map(QuorumView.Member::nodeId).collect(Collectors.toSet());
     }
 
-    /** A node that runs has shown that it lives. */
+    /** Records whether a node's heartbeat asks to stop. */
     void heard(BrokerHeartbeat node) {
         if (node.wantShutdown()) {
             long nowNanos = System.nanoTime();
@@ -71,7 +74,7 @@ final class VoteKeeper {
 
     private Set<Integer> stopping() {
         long beforeNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(StoppingNodes.COPY_AFTER_MS);
-        // One that was heard of long ago has stopped, or has started again while another node was controller.
+        // A node that has been silent this long has stopped, or has restarted under another controller.
         stopping.values().removeIf(it -> it.lastNanos() - beforeNanos < 0);
         return stopping.entrySet().stream()
                 .filter(it -> it.getValue().sinceNanos() - beforeNanos <= 0)
@@ -115,7 +118,7 @@ final class VoteKeeper {
                 ? change.make(
                         vertx,
                         "the vote of node=" + move.to().getAsInt(),
-                        PATIENCE_MS,
+                        TIMEOUT_MS,
                         (quorum, again) ->
                                 QuorumChange.of(vertx, log.setVote(move.to().getAsInt(), true)))
                 : Future.succeededFuture();
@@ -124,7 +127,7 @@ final class VoteKeeper {
                 : change.make(
                         vertx,
                         "the vote of node=" + move.from(),
-                        PATIENCE_MS,
+                        TIMEOUT_MS,
                         (quorum, again) -> QuorumChange.of(vertx, log.setVote(move.from(), false))));
     }
 

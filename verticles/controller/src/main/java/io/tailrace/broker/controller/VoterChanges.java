@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives nodes a vote in the metadata log, and takes it (KIP-853). Only a node that follows the log already gets one: it has joined by itself when
- * it started, so that its address and folder are known.
+ * Adds and removes voters of the metadata log (KIP-853). Only an observer can become a voter. It joined when it
+ * started, so its address and directory are known.
  *
  * <p>On the context of the controller.
  */
 final class VoterChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
-    private static final long PATIENCE_MS = 10_000;
+    private static final long TIMEOUT_MS = 10_000;
 
     private final int nodeId;
     private final MetadataLog log;
@@ -35,12 +35,15 @@ final class VoterChanges {
         this.change = new QuorumChange(nodeId, log);
     }
 
-    /** What came of it; fails if it could not be done in time, and with {@link QuorumChange.ElsewhereException} if another node is to be asked. */
+    /**
+     * Applies the change. The future fails on a timeout, or with {@link QuorumChange.ElsewhereException} if another
+     * node must handle it.
+     */
     Future<Outcome> set(Vertx vertx, AskVote asked) {
         return change.make(
                 vertx,
                 "the vote of node=" + asked.nodeId(),
-                PATIENCE_MS,
+                TIMEOUT_MS,
                 (quorum, again) -> set(vertx, quorum, asked, again || asked.repeated()));
     }
 
@@ -57,7 +60,7 @@ final class VoterChanges {
                 .map(Outcome.ok());
     }
 
-    /** What there is to say without doing anything. */
+    /** Returns the outcome if the request is invalid or already applied. */
     private static Optional<Outcome> settled(QuorumView quorum, AskVote asked, boolean again) {
         Optional<Member> voter = find(quorum.voters(), asked.nodeId());
         boolean same =

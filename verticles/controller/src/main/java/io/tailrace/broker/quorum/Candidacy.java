@@ -26,17 +26,20 @@ import org.jspecify.annotations.Nullable;
  */
 record Candidacy(RaftServer server, Voters voters) {
 
-    /** An election takes some ten milliseconds: the next one stands if it came to nothing by then. */
+    /**
+     * The delay between two candidates. An election takes a few tens of milliseconds, so the previous one has failed by
+     * then.
+     */
     private static final long TURN_MS = 150;
 
-    /** The other voters; waits for an answer. */
+    /** Sends a vote request to another voter. Blocking. */
     @FunctionalInterface
     interface Voters {
         RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException;
     }
 
     /**
-     * What the others say.
+     * The result of a pre-vote.
      *
      * @param votes how many would vote for this node now
      * @param ahead how many voters stand before it: those with a longer log, or an equal log and an earlier name
@@ -50,13 +53,13 @@ record Candidacy(RaftServer server, Voters voters) {
         }
     }
 
-    /** Asks the other voters, which changes nothing. It waits at most {@code patienceMs} for each. */
-    Prospect ask(RaftServer.Division division, List<RaftPeerId> others, long patienceMs) {
+    /** Runs a pre-vote, which changes no state. It waits at most {@code timeoutMs} for each voter. */
+    Prospect ask(RaftServer.Division division, List<RaftPeerId> others, long timeoutMs) {
         TermIndex own = lastEntry(division);
         List<CompletableFuture<Prospect>> answers = new ArrayList<>();
         for (RaftPeerId other : others) {
             answers.add(CompletableFuture.supplyAsync(() -> ask(other, division, own), Thread::startVirtualThread)
-                    .completeOnTimeout(Prospect.NONE, patienceMs, TimeUnit.MILLISECONDS)
+                    .completeOnTimeout(Prospect.NONE, timeoutMs, TimeUnit.MILLISECONDS)
                     .exceptionally(unreachable -> Prospect.NONE));
         }
         return answers.stream().map(CompletableFuture::join).reduce(Prospect.NONE, Prospect::and);
@@ -67,7 +70,11 @@ record Candidacy(RaftServer server, Voters voters) {
         TimeUnit.MILLISECONDS.sleep(prospect.ahead() * TURN_MS);
     }
 
-    /** @param leader the last one that this node knows of; itself if there is none */
+    /**
+     * Starts an election.
+     *
+     * @param leader the last known leader, or this node if there was none
+     */
     void stand(RaftServer.Division division, RaftPeerId leader) throws IOException {
         server.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(header(leader, server.getId(), division))

@@ -15,27 +15,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * After a restart of all voters, elects a leader as soon as more than half are up. By itself a voter first waits for a leader,
- * and the first one to start waits once more and longer.
+ * After a restart of all voters, elects a leader as soon as more than half are up. Ratis alone would first wait for an
+ * election timeout, and the first voter to start would wait for a second, longer one.
  *
- * <p>Each voter asks the others when it has opened its log, so the one that completes the majority gets enough answers. A voter
- * that another asks for the first time checks too, as its log may be longer. No voter stands while there is a leader, because its
- * followers answer that they would not vote.
+ * <p>Each voter asks the others when it has opened its log, so the one that completes the majority gets enough answers.
+ * A voter that another asks for the first time checks too, as its log may be longer. No voter stands while there is a
+ * leader, because its followers answer that they would not vote.
  */
 final class FirstElection {
 
     private static final Logger LOG = LoggerFactory.getLogger(FirstElection.class);
 
     /** Voters that have just started may be slow. An absent one refuses the connection at once. */
-    private static final long PATIENCE_MS = 1_000;
+    private static final long TIMEOUT_MS = 1_000;
 
     private final RaftServer server;
     private final Candidacy candidacy;
 
-    /** The voters that have asked since the last leader. */
+    /** The voters that have sent a pre-vote since there was last a leader. */
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-    /** Reasons to look since the last look began. */
+    /** The number of requested checks that have not finished. */
     private final AtomicInteger unseen = new AtomicInteger();
 
     FirstElection(RaftServer server, Candidacy candidacy) {
@@ -43,12 +43,12 @@ final class FirstElection {
         this.candidacy = candidacy;
     }
 
-    /** This node's log is open, and the others reach it. Returns at once. */
+    /** Starts a check, because this node's log is open and reachable. Does not block. */
     void opened() {
         lookSoon();
     }
 
-    /** Another voter wants to know whether it would be elected. Returns at once. */
+    /** Starts a check after another voter's first pre-vote. Does not block. */
     void askedBy(String voter, RaftGroupId group) throws IOException {
         if (server.getDivision(group).getInfo().getLeaderId() != null) {
             asked.clear();
@@ -92,7 +92,7 @@ final class FirstElection {
         Candidacy.Prospect prospect = candidacy.ask(
                 division,
                 voters.stream().filter(it -> !it.equals(server.getId())).toList(),
-                PATIENCE_MS);
+                TIMEOUT_MS);
         if (1 + prospect.votes() <= voters.size() / 2) {
             return; // a missing voter will ask when it starts
         }
@@ -103,7 +103,7 @@ final class FirstElection {
         }
     }
 
-    /** Also requires that no voter has stood for election since that term. */
+    /** Returns true if there is no leader, and no election has started since that term. */
     private static boolean isLeaderless(RaftServer.Division division, long term) {
         DivisionInfo info = division.getInfo();
         return info.isFollower() && info.getLeaderId() == null && info.getCurrentTerm() == term;

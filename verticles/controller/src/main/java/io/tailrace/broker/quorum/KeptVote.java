@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class KeptVote {
 
-    /** Ratis' file. */
+    /** The name of Ratis' own file. */
     static final String THEIRS = "raft-meta";
 
     static final String OURS = "raft-meta.kept";
@@ -70,14 +70,14 @@ final class KeptVote {
     private byte[] kept = {};
     private long keptTerm = -1;
 
-    /** @param folder where {@code raft-meta} is, or will be */
+    /** @param folder the directory of {@code raft-meta} */
     KeptVote(Path folder) {
         this.folder = folder;
         theirs = folder.resolve(THEIRS);
         ours = folder.resolve(OURS);
     }
 
-    /** Before Ratis starts: gives it back what it has lost, and keeps what it has. */
+    /** Restores Ratis' file if it has lost the last vote, and otherwise saves a copy. Call this before Ratis starts. */
     synchronized void restore() throws IOException {
         Optional<byte[]> own = read(ours);
         Optional<Vote> vote = own.flatMap(Vote::parse);
@@ -111,9 +111,9 @@ final class KeptVote {
     }
 
     /**
-     * The vote is on disk for good when this returns.
+     * Makes a vote durable.
      *
-     * @throws IOException if it is not; the vote must not be sent then
+     * @throws IOException if that fails; the vote must not be sent then
      */
     synchronized void keep(long term, String votedFor) throws IOException {
         Vote found = keep();
@@ -122,7 +122,7 @@ final class KeptVote {
         }
     }
 
-    /** The node leads or follows in that term. Which need not be kept; but then it comes back in a term that is not long past. */
+    /** Saves the current term if possible. Safety does not need it, but the node then restarts in a recent term. */
     synchronized void isIn(long term) {
         if (term != keptTerm) {
             try {
@@ -146,8 +146,8 @@ final class KeptVote {
     }
 
     /**
-     * Ratis has synced what is in its file, and never writes that file again, but puts another in its place: a second name for it, and both names synced, is
-     * all that is missing. It takes no room.
+     * Saves Ratis' file as a hard link, which needs no disk space. Ratis has synced its content and only ever replaces
+     * it by a rename, so syncing the directory is enough.
      */
     private void write(byte[] now) throws IOException {
         Path aside = ours.resolveSibling(OURS + ".tmp");

@@ -14,10 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has this node stand for election, in its turn ({@link Candidacy}), as soon as the leader's process has ended, instead of after a time of silence.
+ * Starts an election ({@link Candidacy}) as soon as the leader's process has ended, without waiting for the election
+ * timeout.
  *
- * <p>When a process ends, its machine closes its connections and refuses new ones; a leader that hangs, or a machine that is lost, does neither, and is
- * missed by its silence as ever. If something else than the leader's machine refused the connection, the cluster has had an election too many.
+ * <p>When a process ends, its machine closes its connections and refuses new ones. A hung leader or a lost machine does
+ * neither, and is still detected by the timeout. If something else refused the connection, the only cost is a needless
+ * election.
  */
 final class LostLeader {
 
@@ -29,10 +31,10 @@ final class LostLeader {
     private final RaftServer server;
     private final Candidacy candidacy;
 
-    /** Whether the process of a voter, by its name in the log, has ended. Waits for an answer. */
+    /** Returns true if the process of the voter with that Raft id has ended. Blocking. */
     private final Predicate<String> isGone;
 
-    /** Connections that ended since the last look began: one process has several. */
+    /** The number of requested checks that have not finished. One process closes several connections. */
     private final AtomicInteger unseen = new AtomicInteger();
 
     LostLeader(RaftServer server, Candidacy candidacy, Predicate<String> isGone) {
@@ -41,7 +43,7 @@ final class LostLeader {
         this.isGone = isGone;
     }
 
-    /** To be called when a connection of some node's has ended. Any thread that may wait. */
+    /** Checks the leader after any node's connection has closed. Blocking; thread-safe. */
     void look() {
         if (unseen.getAndIncrement() > 0) {
             return; // the running check repeats itself

@@ -18,17 +18,17 @@ import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * Where a node goes on that no longer knows its term and its vote: in a term so far ahead that it cannot have voted in it. The others follow it there with
- * one election.
+ * Chooses the term for a node that has lost its term and vote. The term is so far ahead that the node cannot have voted
+ * in it. The other voters catch up with one election.
  */
 final class LostVote {
 
-    /** Voters ask each other before they stand, so nearly every term has a leader and leaves an entry in the log. */
+    /** A safe margin: with pre-votes, nearly every term has a leader and leaves an entry in the log. */
     static final long TERMS_SKIPPED = 1_000;
 
     private LostVote() {}
 
-    /** @param current the folder of the log; the one with the snapshots is beside it, if there are any */
+    /** @param current the directory of the log; the snapshot directory is its sibling */
     static long termAfter(Path current) throws IOException {
         return Math.max(ofLog(current), ofSnapshots(current.resolveSibling("sm"))) + TERMS_SKIPPED;
     }
@@ -46,7 +46,7 @@ final class LostVote {
             int entries = LogSegment.readSegmentFile(
                     segment.getPath().toFile(),
                     segment.getStartEnd(),
-                    SizeInBytes.valueOf(RatisSettings.ENTRY_BYTES_MAX),
+                    SizeInBytes.valueOf(RatisSettings.MAX_ENTRY_BYTES),
                     CorruptionPolicy.WARN_AND_RETURN,
                     null,
                     entry -> newest.accumulateAndGet(entry.getTerm(), Math::max));

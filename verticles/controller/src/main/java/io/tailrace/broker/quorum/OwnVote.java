@@ -21,17 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this node stands for election. Its own log says so, and nothing else: a vote counts from when the entry that gives or takes it is in the
- * node's log, committed or not (Raft dissertation, 4.1). The log changes by what a leader sends; so it is looked at after each of those messages, and
- * at no other time.
+ * Decides whether this node may stand for election. Only its own log determines that: a vote counts from when the entry
+ * that gives or takes it is in the node's log, committed or not (Raft dissertation, 4.1). Only a leader's messages
+ * change the log, so it is checked after each of them.
  *
- * <p>Two ways of Ratis (3.3.0) make this class necessary:
+ * <p>This class works around two behaviours of Ratis 3.3.0:
  *
  * <ul>
- *   <li>An observer that was let in while it ran is a follower to Ratis. When it misses the leader it stands for election, finds that it has no
- *       vote, and shuts its server down. So it is kept from elections.
- *   <li>To a leader that let it in, such an observer is "initializing" for ever: it gives no vote, also after it was given one, until it hears of
- *       another leader. So it takes part from when it finds itself in its log.
+ *   <li>An observer that was let in while it ran is a follower to Ratis. When it misses the leader it stands for
+ *       election, finds that it has no vote, and shuts its server down. So it is kept from elections.
+ *   <li>To a leader that let it in, such an observer is "initializing" for ever: it gives no vote, also after it was
+ *       given one, until it hears of another leader. So it takes part from when it finds itself in its log.
  * </ul>
  *
  * <p>Safe from any thread.
@@ -44,17 +44,17 @@ final class OwnVote {
     private final ClientId client = ClientId.randomId();
     private final AtomicLong nextCall = new AtomicLong();
 
-    /** The membership that was acted on last; guarded by this, as what follows. */
+    /** The configuration that was applied last. This field and the next are guarded by this. */
     private @Nullable RaftConfiguration seen;
 
-    /** Ratis' own state at the start. */
+    /** Starts as true, like Ratis' own state. */
     private boolean stands = true;
 
     OwnVote(RaftServer server) {
         this.server = server;
     }
 
-    /** The leader's message as this node is to take it: as one to a member, if its log says that it is one. */
+    /** Clears the request's "initializing" flag if this node's log already lists it as a member. */
     AppendEntriesRequestProto toMember(AppendEntriesRequestProto request) throws IOException {
         if (!request.getInitializing()) {
             return request;
@@ -67,7 +67,7 @@ final class OwnVote {
                 : request;
     }
 
-    /** To be called after each message that may have changed the log. */
+    /** Applies the current configuration. Call this after each message that may have changed the log. */
     synchronized void look(ByteString groupId) throws IOException {
         RaftGroupId group = RaftGroupId.valueOf(groupId);
         RaftServer.Division division = server.getDivision(group);
@@ -76,7 +76,7 @@ final class OwnVote {
             return;
         }
         boolean votes = votes(conf);
-        // A node that is neither was removed from the log, and learns that from an election.
+        // A node that is neither voter nor observer was removed, and learns that from an election.
         boolean standing = votes || !observes(conf) && stands;
         if (standing != stands) {
             announce(group, standing);

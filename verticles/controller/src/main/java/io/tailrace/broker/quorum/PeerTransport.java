@@ -10,7 +10,7 @@ import java.io.IOException;
  */
 public interface PeerTransport extends AutoCloseable {
 
-    /** Kinds of request; the wire has {@link #ordinal}. */
+    /** The kinds of request. The {@link #ordinal} is sent on the wire. */
     enum Kind {
         REQUEST_VOTE,
         APPEND_ENTRIES,
@@ -18,21 +18,21 @@ public interface PeerTransport extends AutoCloseable {
         START_LEADER_ELECTION
     }
 
-    /** Begins to take in requests. */
+    /** Starts receiving requests. */
     void start(Receiver receiver) throws IOException;
 
     /**
-     * Asks another voter and waits for the answer; on a thread that may wait.
+     * Sends a request to another voter and blocks for the response.
      *
-     * @param nodeId the other's
-     * @param address the other's, as in {@link QuorumConfig.Voter}, when it was admitted; it may have moved since
-     * @throws IOException if no answer came, also for the receiver's own failure
+     * @param address the voter's address when it was admitted, as in {@link QuorumConfig.Voter}; it may have moved
+     *     since
+     * @throws IOException if there is no response, or the receiver failed
      */
     byte[] call(int nodeId, String address, Kind kind, byte[] request) throws IOException;
 
     /**
-     * Whether another node's process has ended: its machine refuses connections. Silence is not enough. Blocks, so call it on a
-     * thread that may wait.
+     * Returns true if another node's process has ended: its machine refuses connections. Silence is not enough. Blocks,
+     * so call it on a thread that may wait.
      *
      * @param nodeId as for {@link #call}
      * @param address as for {@link #call}
@@ -42,7 +42,7 @@ public interface PeerTransport extends AutoCloseable {
     @Override
     void close();
 
-    /** Takes what comes from other voters. Safe from any thread; blocks. */
+    /** Handles the requests of other voters. It must be thread-safe, and may block. */
     interface Receiver {
 
         /** Answers a request. */
@@ -52,7 +52,7 @@ public interface PeerTransport extends AutoCloseable {
         default void lostConnection() {}
     }
 
-    /** For a single node: it binds no port and reaches no other node. */
+    /** Returns the transport of a single node, which binds no port and reaches no other node. */
     static PeerTransport none() {
         return new PeerTransport() {
             @Override

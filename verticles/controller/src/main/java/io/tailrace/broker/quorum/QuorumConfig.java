@@ -5,15 +5,15 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * How a node takes part in the metadata log.
+ * The settings of a node's metadata log.
  *
- * @param dir the log's own folder; made if missing
+ * @param dir the log's directory; created if missing
  * @param clusterId a log of another cluster in the folder is refused
  * @param self this node
- * @param voters the voters of a new log: this node alone, or none if it waits to be admitted. Once the log exists, it has its own
- *     list
- * @param snapshotBytes a snapshot is taken after so many bytes of entries
- * @param silenceMs how long a voter waits at least for word of the leader before it stands for election. A leader speaks twice in this time
+ * @param voters the voters of a new log: this node alone, or none if it waits to be admitted. Once the log exists, it
+ *     has its own list
+ * @param snapshotBytes a snapshot is taken after this many bytes of entries
+ * @param silenceMs the minimum election timeout; a leader sends two heartbeats in this time
  */
 public record QuorumConfig(
         Path dir, String clusterId, Voter self, List<Voter> voters, long snapshotBytes, int silenceMs) {
@@ -31,22 +31,22 @@ public record QuorumConfig(
         }
     }
 
-    /** A node alone. */
+    /** Returns the settings of a single node. */
     public static QuorumConfig single(Path dir, String clusterId, Voter self, long snapshotBytes) {
         return new QuorumConfig(dir, clusterId, self, List.of(self), snapshotBytes, SILENCE_MS);
     }
 
-    /** A node that is to be admitted by the voters there are. */
+    /** Returns the settings of a node that joins existing voters. */
     public static QuorumConfig joining(Path dir, String clusterId, Voter self, long snapshotBytes) {
         return new QuorumConfig(dir, clusterId, self, List.of(), snapshotBytes, SILENCE_MS);
     }
 
     /**
-     * One voter.
+     * A voter.
      *
-     * @param directoryId of the data directory. A node that lost its disk comes back with another one and so as another voter: to vote twice in
-     *     one term with one name is what Raft cannot bear
-     * @param address {@code host:port} where other voters reach it; ignored while there is no other
+     * @param directoryId the id of its data directory. A node that lost its disk returns with a new id and counts as a
+     *     new voter, because Raft forbids voting twice in one term
+     * @param address the {@code host:port} at which other voters reach it; unused for a single voter
      */
     public record Voter(int nodeId, String directoryId, String address) {
 

@@ -177,7 +177,7 @@ final class QuorumRpc implements RaftServerRpc {
 
     @Override
     public void handleException(RaftPeerId voter, Exception failure, boolean reconnect) {
-        // The transport keeps no state for a voter that would have to be renewed; Ratis calls again by itself.
+        // The transport has no state to reset, and Ratis retries by itself.
     }
 
     @Override

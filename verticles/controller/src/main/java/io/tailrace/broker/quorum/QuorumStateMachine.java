@@ -30,8 +30,8 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Ratis calls when entries are committed: passes them on and keeps no state but how far it is. The state is the listener's, which
- * applies entries on a thread of its own and may be behind; a snapshot is therefore taken of what the listener has applied, at its position.
+ * Passes the entries that Ratis commits to the listener, and tracks only its position. The listener holds the state. It
+ * applies entries on its own thread and may lag, so a snapshot is taken at the listener's position.
  */
 final class QuorumStateMachine extends BaseStateMachine {
 
@@ -41,7 +41,7 @@ final class QuorumStateMachine extends BaseStateMachine {
     private volatile boolean closing;
     private volatile long bytesSinceSnapshot;
 
-    /** @param onApplied run after each entry; must return at once */
+    /** @param onApplied runs after each entry; must not block */
     QuorumStateMachine(MetadataLog.Listener listener, Runnable onApplied) {
         this.listener = listener;
         this.onApplied = onApplied;
@@ -52,7 +52,7 @@ final class QuorumStateMachine extends BaseStateMachine {
         closing = true;
     }
 
-    /** Bytes of entries since the last snapshot. */
+    /** Returns the size of the entries since the last snapshot. */
     long bytesSinceSnapshot() {
         return bytesSinceSnapshot;
     }
@@ -72,7 +72,7 @@ final class QuorumStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
-    /** Another voter sent a snapshot. */
+    /** Loads a snapshot that another voter has sent. */
     @Override
     public void reinitialize() throws IOException {
         snapshots.loadLatestSnapshot();
@@ -141,7 +141,7 @@ final class QuorumStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, @Nullable RaftPeerId leader) {
-        // That this node leads counts from notifyLeaderReady on: when all entries of earlier terms have been applied.
+        // This node's own leadership is reported by notifyLeaderReady, after all entries of earlier terms are applied.
         if (!closing && (leader == null || !leader.equals(member.getPeerId()))) {
             listener.onLeadership(term(), leader == null ? -1 : Voter.nodeIdOf(leader.toString()));
         }

@@ -71,21 +71,21 @@ public final class RatisMetadataLog implements MetadataLog {
     private static final long TRANSFER_TIMEOUT_MS = 1_000;
     private static final long STEP_DOWN_TIMEOUT_MS = 3_000;
 
-    private static final int NOBODY = -1;
+    private static final int NO_NODE = -1;
 
-    /** A few heartbeats of the log, as well. */
+    /** How often to check whether a new voter knows of its promotion. The checks span a few heartbeats. */
     private static final int VOTE_KNOWN_TRIES = 50;
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(40, TimeUnit.MILLISECONDS);
 
-    /** A few heartbeats of the log. */
-    private static final long LATELY_MS = 3_000;
+    /** A member counts as alive if it responded within this time, which spans a few heartbeats. */
+    private static final long ALIVE_MS = 3_000;
 
     private final QuorumConfig config;
     private final PeerTransport transport;
     private final ClientId client = ClientId.randomId();
 
-    /** Makes the calls that may wait. */
+    /** The thread for calls into Ratis, which may block. */
     private final ExecutorService caller;
 
     private final AtomicLong nextCall = new AtomicLong();
@@ -93,13 +93,13 @@ public final class RatisMetadataLog implements MetadataLog {
     private volatile @Nullable RaftServer server;
     private volatile @Nullable QuorumStateMachine machine;
 
-    /** When this node, as the leader, let an observer in for the last time. */
+    /** The last term in which this node, as leader, admitted an observer. */
     private volatile long observerLetInAtTerm = -1;
 
     /** Ratis cannot describe its state before it has read its files. */
     private volatile boolean open;
 
-    /** The last one begun; guarded by this. */
+    /** The latest snapshot request. Guarded by this. */
     private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
 
     public RatisMetadataLog(QuorumConfig config, PeerTransport transport) {
@@ -116,7 +116,7 @@ public final class RatisMetadataLog implements MetadataLog {
     @Override
     public void start(Listener listener) throws IOException {
         Files.createDirectories(config.dir());
-        refuseStrangers();
+        rejectOtherClusters();
         KeptVote kept =
                 new KeptVote(config.dir().resolve(groupId.getUuid().toString()).resolve("current"));
         kept.restore();
@@ -128,7 +128,7 @@ public final class RatisMetadataLog implements MetadataLog {
                 .setProperties(RatisSettings.of(config))
                 .setParameters(
                         QuorumRpcType.parameters(transport, kept, config.self().address()))
-                // Formats what is not there, and never what is.
+                // Formats the storage only if it does not exist.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         machine = applying;
@@ -137,7 +137,7 @@ public final class RatisMetadataLog implements MetadataLog {
         open = true;
     }
 
-    private void refuseStrangers() throws IOException {
+    private void rejectOtherClusters() throws IOException {
         try (Stream<Path> children = Files.list(config.dir())) {
             List<Path> strangers = children.filter(it -> Files.isDirectory(it.resolve("current")))
                     .filter(it -> !it.getFileName()
@@ -215,8 +215,8 @@ public final class RatisMetadataLog implements MetadataLog {
     }
 
     /**
-     * On each node, whether it leads or not. Ratis counts entries only; a few long ones would fill the disk before it takes a snapshot. One that
-     * fails is logged by Ratis.
+     * Takes a snapshot when enough bytes have been applied, on leaders and followers. Ratis counts only entries, so a
+     * few large ones could fill the disk. Ratis logs a failed snapshot.
      */
     private synchronized void snapshotIfDue() {
         QuorumStateMachine applying = machine;
@@ -244,15 +244,15 @@ public final class RatisMetadataLog implements MetadataLog {
                 : transfer(running, null, STEP_DOWN_TIMEOUT_MS);
     }
 
-    /** The voter that has the most of the log, of those that this leader has heard of lately: it can be elected at once, and need not wait for silence. */
+    /** Returns the live voter with the longest log. It can be elected at once, without an election timeout. */
     private Optional<RaftPeerId> heir(QuorumView seen) {
         return seen.voters().stream()
-                .filter(it -> it.nodeId() != config.self().nodeId() && isLively(it))
+                .filter(it -> it.nodeId() != config.self().nodeId() && isAlive(it))
                 .max(Comparator.comparingLong(QuorumView.Member::endIndex))
                 .map(it -> RaftPeerId.valueOf(new QuorumConfig.Voter(it.nodeId(), it.directoryId(), "").peerId()));
     }
 
-    /** @param to the next leader; null for any: this node steps down, and the others notice */
+    /** @param to the next leader, or null to step down and let the others elect one */
     private CompletionStage<Void> transfer(RaftServer running, @Nullable RaftPeerId to, long timeoutMs) {
         return ask(() -> running.transferLeadershipAsync(new TransferLeadershipRequest(
                         client, running.getId(), groupId, nextCall.getAndIncrement(), to, timeoutMs)))
@@ -329,14 +329,14 @@ public final class RatisMetadataLog implements MetadataLog {
     @Override
     public CompletionStage<Void> expel(int nodeId, int votersMost) {
         QuorumView seen = describe();
-        AtomicInteger promoted = new AtomicInteger(NOBODY);
+        AtomicInteger promoted = new AtomicInteger(NO_NODE);
         return reconfigure(conf -> {
                     List<RaftPeer> voters = new ArrayList<>(conf.getCurrentPeers());
                     List<RaftPeer> observers = new ArrayList<>(conf.getCurrentPeers(RaftPeerRole.LISTENER));
                     boolean voted = voters.removeIf(it -> isNode(nodeId, it));
                     boolean observed = observers.removeIf(it -> isNode(nodeId, it));
                     if (voted && voters.size() < votersMost) {
-                        livelyObserver(seen, observers).ifPresent(heir -> {
+                        aliveObserver(seen, observers).ifPresent(heir -> {
                             observers.remove(heir);
                             voters.add(heir);
                             promoted.set(
@@ -362,7 +362,7 @@ public final class RatisMetadataLog implements MetadataLog {
                         return arguments(voters, observers);
                     });
                 })
-                .thenCompose(done -> known(votes ? nodeId : NOBODY, VOTE_KNOWN_TRIES));
+                .thenCompose(done -> known(votes ? nodeId : NO_NODE, VOTE_KNOWN_TRIES));
     }
 
     /**
@@ -371,7 +371,7 @@ public final class RatisMetadataLog implements MetadataLog {
      */
     private CompletionStage<Void> known(int nodeId, int triesLeft) {
         RaftServer running = server;
-        if (nodeId == NOBODY || triesLeft == 0 || running == null) {
+        if (nodeId == NO_NODE || triesLeft == 0 || running == null) {
             return CompletableFuture.completedFuture(null);
         }
         try {
@@ -386,17 +386,17 @@ public final class RatisMetadataLog implements MetadataLog {
         }
     }
 
-    /** The one that has the most of the log, of those that this leader has heard of lately. */
-    private static Optional<RaftPeer> livelyObserver(QuorumView seen, List<RaftPeer> observers) {
+    /** Returns the live observer with the longest log. */
+    private static Optional<RaftPeer> aliveObserver(QuorumView seen, List<RaftPeer> observers) {
         return seen.observers().stream()
-                .filter(RatisMetadataLog::isLively)
+                .filter(RatisMetadataLog::isAlive)
                 .sorted(Comparator.comparingLong(QuorumView.Member::endIndex).reversed())
                 .flatMap(it -> observers.stream().filter(peer -> isNode(it.nodeId(), peer)))
                 .findFirst();
     }
 
-    private static boolean isLively(QuorumView.Member member) {
-        return member.silentMs() >= 0 && member.silentMs() <= LATELY_MS;
+    private static boolean isAlive(QuorumView.Member member) {
+        return member.silentMs() >= 0 && member.silentMs() <= ALIVE_MS;
     }
 
     private static boolean isNode(int nodeId, RaftPeer peer) {
@@ -410,7 +410,7 @@ public final class RatisMetadataLog implements MetadataLog {
                 .build();
     }
 
-    /** @param change what the configuration is to be; empty if it is that already */
+    /** @param change returns the new configuration, or empty if no change is needed */
     private CompletionStage<Void> reconfigure(
             Function<RaftConfiguration, Optional<SetConfigurationRequest.Arguments>> change) {
         RaftServer running = server;

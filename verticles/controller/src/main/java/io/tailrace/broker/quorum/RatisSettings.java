@@ -9,32 +9,32 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** Ratis' settings, where its defaults are not for a log of a few megabytes inside a broker. */
+/** Adapts Ratis' defaults to a log of a few megabytes inside a broker. */
 final class RatisSettings {
 
     /**
-     * The longest entry with its head. The controller closes an entry at 256 KiB and adds at most one unit of 1 MiB to it; a longer one would
-     * be refused by Ratis.
+     * The maximum size of an entry with its header; Ratis rejects larger ones. The controller closes an entry at 256
+     * KiB, after adding at most one unit of 1 MiB.
      */
-    static final int ENTRY_BYTES_MAX = (256 << 10) + (1 << 20) + (64 << 10);
+    static final int MAX_ENTRY_BYTES = (256 << 10) + (1 << 20) + (64 << 10);
 
     /** Ratis checks that an entry, its length and its checksum fit. */
-    private static final int WRITE_BUFFER_BYTES = ENTRY_BYTES_MAX + 1024;
+    private static final int WRITE_BUFFER_BYTES = MAX_ENTRY_BYTES + 1024;
 
-    /** A segment must hold several of the longest entries; whole segments are what a snapshot lets go. */
+    /** A segment must hold several of the largest entries. A snapshot frees only whole segments. */
     private static final int SEGMENT_BYTES = 4 << 20;
 
-    /** As long as the longest entry is about: no message between voters is much longer. */
+    /** About the size of the largest entry, so that all messages between voters have a similar limit. */
     private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
 
-    /** Entries after which a snapshot is taken: bounds the replay at start to some hundred milliseconds. */
+    /** A snapshot is taken after this many entries. That limits the replay at start to a few hundred milliseconds. */
     private static final long SNAPSHOT_ENTRIES = 20_000;
 
-    /** The newest entries stay when a snapshot has them, so that a voter that is only a little behind need not take the snapshot. */
-    private static final long SPARED_ENTRIES = 256;
+    /** This many entries stay after a snapshot, so that a voter that is slightly behind needs no snapshot. */
+    private static final long RETAINED_ENTRIES = 256;
 
-    /** What keeps voters from standing at the same time. */
-    private static final int SPAN_MS = 500;
+    /** The random part of the election timeout, which avoids split votes. */
+    private static final int JITTER_MS = 500;
 
     /** A joining node that is silent for this long no longer blocks others. */
     private static final int STAGING_MS = 3_000;
@@ -47,14 +47,14 @@ final class RatisSettings {
         RaftServerConfigKeys.setStorageDir(it, List.of(config.dir().toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(
                 it, config.dir().resolve("removed").toFile());
-        // A pause of the whole machine is no reason to close the log for good. That leadership ends by it, is.
+        // A long pause of the machine must not close the log permanently. Losing leadership is enough.
         RaftServerConfigKeys.setCloseThreshold(it, TimeDuration.valueOf(3650, TimeUnit.DAYS));
 
-        // A leader speaks each half of the shorter time.
+        // A leader sends a heartbeat every half of the minimum timeout.
         RaftServerConfigKeys.Rpc.setTimeoutMin(it, ms(config.silenceMs()));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(it, ms(config.silenceMs() + SPAN_MS));
+        RaftServerConfigKeys.Rpc.setTimeoutMax(it, ms(config.silenceMs() + JITTER_MS));
         RaftServerConfigKeys.setStagingTimeout(it, ms(STAGING_MS));
-        // How long an appender rests when a voter cannot be reached.
+        // The pause of an appender after a voter was unreachable.
         RaftServerConfigKeys.Rpc.setSleepTime(it, ms(100));
         // A single voter need not wait. If several start together, FirstElection has usually elected a leader by then.
         // If there is a leader, an early candidate does no harm: it first asks whether it would be elected.
@@ -66,13 +66,13 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.setSegmentSizeMax(it, bytes(SEGMENT_BYTES));
         RaftServerConfigKeys.Log.setPreallocatedSize(it, bytes(128 << 10));
         RaftServerConfigKeys.Log.setWriteBufferSize(it, bytes(WRITE_BUFFER_BYTES));
-        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(it, bytes(ENTRY_BYTES_MAX));
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(it, bytes(MAX_ENTRY_BYTES));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(it, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(it, bytes(2 * SEGMENT_BYTES));
         RaftServerConfigKeys.Log.setPurgeGap(it, 1);
-        // A voter that is away does not keep the log on the disks of the others: it gets a snapshot when it comes back.
+        // An absent voter does not prevent purging. It gets a snapshot when it returns.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(it, true);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(it, SPARED_ENTRIES);
+        RaftServerConfigKeys.Log.setPurgePreservationLogNum(it, RETAINED_ENTRIES);
 
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(it, bytes(SNAPSHOT_CHUNK_BYTES));
 

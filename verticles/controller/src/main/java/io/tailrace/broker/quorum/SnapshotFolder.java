@@ -6,19 +6,20 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis' folder of snapshots, which remembers that it holds none. Ratis (3.3.0) remembers only one that it has found, and asks for it with each message
- * of the log: without one it reads the folder each time.
+ * Ratis' snapshot storage, which also caches the absence of a snapshot. Ratis 3.3.0 asks for the latest snapshot with
+ * each message, and would list the directory each time while there is none.
  *
- * <p>A snapshot comes in by {@link #updateLatestSnapshot}, when this node has taken it, or by {@link #loadLatestSnapshot}, when another node has sent it.
+ * <p>A snapshot comes in by {@link #updateLatestSnapshot}, when this node has taken it, or by
+ * {@link #loadLatestSnapshot}, when another node has sent it.
  *
  * <p>Safe from any thread.
  */
 final class SnapshotFolder extends SimpleStateMachineStorage {
 
-    /** The newest that came in; guarded by this. */
+    /** The newest snapshot. Guarded by this. */
     private @Nullable SingleFileSnapshotInfo latest;
 
-    /** The folder was read, and there was none. */
+    /** True if the directory was listed and had no snapshot. */
     private volatile boolean isEmpty;
 
     @Override

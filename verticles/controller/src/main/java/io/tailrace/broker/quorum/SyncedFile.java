@@ -10,12 +10,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** Small files that must be whole or as before, whatever happens: written aside, synced, renamed, and the folder synced. */
+/**
+ * Replaces small files atomically and durably: it writes a temporary file, syncs it, renames it, and syncs the
+ * directory.
+ */
 public final class SyncedFile {
 
     private SyncedFile() {}
 
-    /** Makes {@code file} hold these bytes, on disk, when it returns. */
+    /** Writes {@code bytes} to {@code file}. They are durable when this returns. */
     public static void write(Path file, byte[] bytes) throws IOException {
         Path aside = file.resolveSibling(file.getFileName() + ".tmp");
         try (FileChannel out = FileChannel.open(
@@ -30,7 +33,7 @@ public final class SyncedFile {
         syncFolderOf(file);
     }
 
-    /** Makes the names in the folder of {@code file} last. Windows opens no folder, and keeps a journal of names itself. */
+    /** Syncs the directory that contains {@code file}. Windows cannot open a directory, and journals names itself. */
     public static void syncFolderOf(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (folder == null) {

@@ -6,19 +6,19 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Stands in the place of Ratis' class of this name, and loses no signal.
+ * Replaces Ratis' class of the same name with one that loses no signal.
  *
- * <p>Ratis' own class loses a signal that arrives between a thread's check for work and its timed wait. So the thread that
- * applies entries polls ten times a second, with no setting against it. Here a signal stays until a thread has waited for it, and
- * that thread polls once in ten seconds. This module comes before Ratis on every class path; otherwise an idle node would only be
- * busier.
+ * <p>Ratis' own class loses a signal that arrives between a thread's check for work and its timed wait. So the thread
+ * that applies entries polls ten times a second, with no setting against it. Here a signal stays until a thread has
+ * waited for it, and that thread polls once in ten seconds. This module comes before Ratis on every class path;
+ * otherwise an idle node would only be busier.
  */
 public class AwaitForSignal {
 
-    /** The class whose thread needs no poll; all other limits are meant as they are. */
+    /** Identifies the thread that needs no polling. All other threads keep their timeouts. */
     private static final String APPLIES = "StateMachineUpdater";
 
-    private static final long LOOK_MS = 10_000;
+    private static final long POLL_MS = 10_000;
 
     private final String name;
     private final boolean applies;
@@ -28,7 +28,7 @@ public class AwaitForSignal {
     /** Guarded by the lock. */
     private boolean pending;
 
-    /** For a thread of this name. */
+    /** Creates the signal for the thread with this name. */
     public AwaitForSignal(Object name) {
         this.name = name + "-" + getClass().getSimpleName();
         this.applies = name.toString().endsWith(APPLIES);
@@ -47,12 +47,12 @@ public class AwaitForSignal {
         }
     }
 
-    /** As {@link #await()}, for a while; false if none came. */
+    /** Like {@link #await()}, with a timeout. Returns false if no signal arrived. */
     public boolean await(long time, TimeUnit unit) throws InterruptedException {
         if (time <= 0) {
             return false;
         }
-        long leftNanos = applies ? TimeUnit.MILLISECONDS.toNanos(LOOK_MS) : unit.toNanos(time);
+        long leftNanos = applies ? TimeUnit.MILLISECONDS.toNanos(POLL_MS) : unit.toNanos(time);
         lock.lock();
         try {
             while (!pending && leftNanos > 0) {

@@ -4,11 +4,11 @@ package org.apache.ratis.util;
 import java.util.function.Supplier;
 
 /**
- * Stands in the place of Ratis' class of this name, and registers nothing.
+ * Replaces Ratis' class of the same name with one that registers nothing.
  *
- * <p>Ratis registers each server with JMX, and no setting turns that off. The first use of the platform's JMX server costs a
- * start more CPU than all of Ratis does: it also parses the configurations of the flight recorder. This module comes before Ratis
- * on every class path; otherwise a start would only be slower.
+ * <p>Ratis registers each server with JMX, and no setting turns that off. The first use of the platform's JMX server
+ * costs a start more CPU than all of Ratis does: it also parses the configurations of the flight recorder. This module
+ * comes before Ratis on every class path; otherwise a start would only be slower.
  */
 public class JmxRegister {
 
@@ -17,7 +17,7 @@ public class JmxRegister {
         return "";
     }
 
-    /** Whether there was something to take back. */
+    /** Returns false, because nothing was registered. */
     public synchronized boolean unregister() {
         return false;
     }

@@ -5,17 +5,17 @@ import java.io.IOException;
 import org.apache.ratis.util.function.CheckedConsumer;
 
 /**
- * Stands in the place of Ratis' class of this name, and monitors nothing.
+ * Replaces Ratis' class of the same name with one that monitors nothing.
  *
- * <p>Ratis polls all garbage collectors three times a second, to make a leader step down after a long pause; no setting turns
- * that off. Such a leader learns of its successor from the first voter that it contacts, and commits nothing until then. This
- * module comes before Ratis on every class path; otherwise an idle node would only be busier.
+ * <p>Ratis polls all garbage collectors three times a second, to make a leader step down after a long pause; no setting
+ * turns that off. Such a leader learns of its successor from the first voter that it contacts, and commits nothing
+ * until then. This module comes before Ratis on every class path; otherwise an idle node would only be busier.
  */
 public final class JvmPauseMonitor {
 
     private JvmPauseMonitor() {}
 
-    /** Begins to describe a monitor, as Ratis does. */
+    /** Returns a builder with the methods that Ratis calls. */
     public static Builder newBuilder() {
         return new Builder();
     }
@@ -26,17 +26,17 @@ public final class JvmPauseMonitor {
     /** Does nothing. */
     public void stop() {}
 
-    /** Takes what Ratis says, and needs none of it. */
+    /** Ignores all settings. */
     public static final class Builder {
 
         private Builder() {}
 
-        /** Of the thread that there is not. */
+        /** Ignores the thread name. */
         public Builder setName(Object name) {
             return this;
         }
 
-        /** How long a pause is to be. */
+        /** Ignores the threshold. */
         public Builder setSleepDeviationThreshold(TimeDuration threshold) {
             return this;
         }
@@ -46,7 +46,7 @@ public final class JvmPauseMonitor {
             return this;
         }
 
-        /** A monitor that does nothing. */
+        /** Returns a monitor that does nothing. */
         public JvmPauseMonitor build() {
             return new JvmPauseMonitor();
         }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Classes in the place of Apache Ratis' own, for what no setting turns off; see docs/decisions/0016-what-a-start-costs.md.
+ * Replacements for classes of Apache Ratis whose behaviour no setting turns off; see
+ * docs/decisions/0016-what-a-start-costs.md.
  *
- * <p>{@code StandInsTest} fails when Ratis changes a class that is replaced, {@code PackagedJarIT} when the packaged node would load Ratis' own.
+ * <p>{@code StandInsTest} fails when Ratis changes a class that is replaced, {@code PackagedJarIT} when the packaged
+ * node would load Ratis' own.
  */
 @NullMarked
 package org.apache.ratis.util;

@@ -98,7 +98,8 @@ final class HeapShare implements GuardedReader.Meter {
         if (granted == 2) {
             startedNanos = THREADS.getCurrentThreadCpuTime();
         } else if (granted > 2
-                && THREADS.getCurrentThreadCpuTime() - startedNanos > MAX_CPU_NANOS + granted * MAX_CPU_NANOS_PER_SLAB) {
+                && THREADS.getCurrentThreadCpuTime() - startedNanos
+                        > MAX_CPU_NANOS + granted * MAX_CPU_NANOS_PER_SLAB) {
             throw new MalformedFrameException("takes too long to read");
         }
     }

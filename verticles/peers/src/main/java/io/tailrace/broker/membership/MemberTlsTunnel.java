@@ -80,7 +80,8 @@ final class MemberTlsTunnel {
     /** Returns true if the peer has finished the TLS handshake, or was admitted without TLS. */
     synchronized boolean isProved() {
         return protocol == Protocol.PLAIN
-                || protocol == Protocol.TLS && !opened().getSession().getProtocol().equals("NONE");
+                || protocol == Protocol.TLS
+                        && !opened().getSession().getProtocol().equals("NONE");
     }
 
     synchronized void letIn() {

@@ -42,7 +42,8 @@ final class InboundHandshake {
         this.requests = requests;
         this.nonce = tls.isOn() ? secret.nonceOfTls() : secret.nonce();
         this.frames = new PeerFrames(this::take, () -> refuse("it does not speak as nodes do"));
-        this.handshake = vertx.setTimer(NodeTls.HANDSHAKE_TIMEOUT_MS, late -> refuse("it does not prove itself in time"));
+        this.handshake =
+                vertx.setTimer(NodeTls.HANDSHAKE_TIMEOUT_MS, late -> refuse("it does not prove itself in time"));
         socket.handler(frames);
         socket.exceptionHandler(failure -> PeerVerticle.close(socket));
         socket.closeHandler(any -> {
