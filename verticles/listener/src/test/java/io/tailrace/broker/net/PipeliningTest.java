@@ -106,6 +106,34 @@ final class PipeliningTest {
         }
     }
 
+    /** Nine requests of 30 KB exceed 256 KiB, which is more than an eighth of the budget. */
+    @Test
+    void leavesMostOfTheRequestBudgetToOtherConnections() throws Exception {
+        ListenerPorts ports = ListenerPorts.plain(new RequestBudget(2 << 20));
+        try (ListenerFixture small = ListenerFixture.start(config, ports, api(ApiKeys.HEARTBEAT, (context, request) -> {
+            Promise<ApiMessage> answer = Promise.promise();
+            asked.add(new Asked(((HeartbeatRequestData) request).memberId(), answer));
+            return answer.future();
+        }))) {
+            RawClient bulk = small.connect();
+            for (int i = 0; i < 10; i++) {
+                bulk.send(ApiKeys.HEARTBEAT, VERSION, i, heartbeat(i).setGroupId("g".repeat(30_000)));
+            }
+            await().until(() -> asked.size() == 9);
+
+            small.connect().send(ApiKeys.HEARTBEAT, VERSION, 1, heartbeat(99));
+            await().until(() -> asked.size() == 10);
+
+            assertThat(asked).last().extracting(Asked::member).isEqualTo("member-99");
+            for (int i = 0; i < 11; i++) {
+                take().answer().complete(new HeartbeatResponseData());
+            }
+            for (int i = 0; i < 10; i++) {
+                bulk.receive(ApiKeys.HEARTBEAT, VERSION, i, new HeartbeatResponseData());
+            }
+        }
+    }
+
     @Test
     void saysNothingToProducersThatWantNothing() throws Exception {
         RawClient client = broker.connect();
