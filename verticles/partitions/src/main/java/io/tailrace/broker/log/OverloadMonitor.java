@@ -106,13 +106,12 @@ public final class OverloadMonitor {
                 .filter(entry -> entry.getValue() >= DOMINANT * delayMs)
                 .map(Map.Entry::getKey)
                 .findAny();
-        if (slowest.isPresent() && slowest.get() != LogMetrics.LOCAL_DISK) {
-            return new Overload(Cause.FOLLOWER, "node " + slowest.get() + " copies records too slowly");
+        // Among equal nodes, the marginally slowest one collects the whole backlog. All replicas write the same
+        // records, so a busy disk here means busy disks there.
+        if (2 * syncNanos / 1_000_000 >= elapsedMs || slowest.equals(Optional.of(LogMetrics.LOCAL_DISK))) {
+            return new Overload(Cause.DISK, "the disks write no faster");
         }
-        // All followers are slow. They write the same records, so an idle disk here means idle disks there.
-        boolean isDiskBusy = slowest.isPresent() || 2 * syncNanos / 1_000_000 >= elapsedMs;
-        return isDiskBusy
-                ? new Overload(Cause.DISK, "the disks write no faster")
-                : new Overload(Cause.NETWORK, "the network to its followers is no faster");
+        return slowest.map(node -> new Overload(Cause.FOLLOWER, "node " + node + " copies records too slowly"))
+                .orElse(new Overload(Cause.NETWORK, "the network to its followers is no faster"));
     }
 }

@@ -31,6 +31,14 @@ class OverloadMonitorTest {
     }
 
     @Test
+    void blamesNoFollowerWhileTheLocalDiskIsBusyToo() {
+        monitor.delayed(3, 9_000);
+        monitor.synced(7_500_000_000L);
+
+        assertThat(endInterval().map(Overload::cause)).contains(Cause.DISK);
+    }
+
+    @Test
     void blamesTheCpuBeforeAnyReplica() {
         cpuLoad = 0.97;
         monitor.delayed(3, 9_000);
