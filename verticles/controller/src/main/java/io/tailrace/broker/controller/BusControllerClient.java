@@ -29,21 +29,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Asks the controller over the event bus: the node that the newest image names, and this one while none is named.
+ * Sends requests to the controller over the event bus. The newest image names the controller; while it names none,
+ * requests go to this node.
  *
- * <p><b>Retries.</b> Until the timeout, a request is retried if it had no receiver, reached a node that is not the controller, or
- * the controller changed before the reply. In the last case the first attempt may have succeeded, as with Kafka's own brokers; a
- * new topic then "already exists".
+ * <p><b>Retries.</b> Until the timeout, a request is retried if it had no receiver, reached a node that is not the
+ * controller, or the controller changed before the reply. In the last case the first attempt may have succeeded, as
+ * with Kafka's own brokers; a new topic then "already exists".
  *
- * <p>A reply waits until this node has applied the image that it speaks of. For a controller on this node that is always so; for one elsewhere
- * the log may be a moment behind the reply.
+ * <p>A reply is held until this node has applied the image that contains the change. With a remote controller, the
+ * reply can arrive before that image.
  */
 final class BusControllerClient implements ControllerClient {
 
-    /** Further callers get a retriable error, because each holds a promise and a timer. */
+    /** The maximum number of requests in flight. Further callers get a retriable error. */
     static final int IN_FLIGHT_MAX = 10_000;
 
-    /** Between two attempts: an election takes about a second. */
+    /** The pause between attempts. An election takes about a second. */
     private static final Backoff BACKOFF = Backoff.fixed(50);
 
     private record Waiting(long version, Promise<Void> applied) {}
@@ -53,7 +54,7 @@ final class BusControllerClient implements ControllerClient {
     private final int nodeId;
     private final MetadataPublisher images;
     private final AtomicInteger inFlight = new AtomicInteger();
-    /** Lowest version first; guarded by itself. */
+    /** Replies that wait for an image, lowest version first. Guarded by itself. */
     private final PriorityQueue<Waiting> waiting = new PriorityQueue<>(Comparator.comparingLong(Waiting::version));
 
     BusControllerClient(

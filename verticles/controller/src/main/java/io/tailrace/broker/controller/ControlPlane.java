@@ -38,19 +38,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The control plane of one node, put together: the metadata log, the controller on it, the image that they make, and the client that asks.
+ * The control plane of one node: the metadata log, the controller, the published image and the controller client.
  *
- * <p>In order: {@link #start} as early as the process can (reading the log and electing a leader take place beside all else), then {@link
- * #register} once the listeners' ports are known, then serve. Close by undeploying with Vert.x, or by {@link #stop}.
+ * <p>Call {@link #start} as early as possible, so that log replay and the election overlap with the rest of the start.
+ * Call {@link #register} once the listeners' ports are known. To close it, undeploy it or call {@link #stop}.
  */
 public final class ControlPlane {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
 
-    /** Between two attempts to register. */
+    /** The pause between attempts to register. */
     private static final Backoff BACKOFF = Backoff.fixed(100);
 
-    /** A registration may be lost on its way, and can be repeated: so it is asked again while there is time. */
+    /** The registration timeout is divided among this many attempts, because a request may be lost. */
     private static final int REGISTRATION_ATTEMPTS = 4;
 
     /** The previous broker epoch of a node that was not stopped cleanly. */
@@ -74,15 +74,15 @@ public final class ControlPlane {
 
     private volatile Optional<LoadReport> load = Optional.empty();
 
-    /** Where clients reach this node. */
+    /** The addresses that this node advertises to clients. */
     private volatile List<Endpoint> endpoints = List.of();
 
     /**
-     * @param bus where the event bus hears other nodes; empty for a node alone
-     * @param heartbeatMs between two heartbeats
-     * @param votersMost how many nodes are to vote in the metadata log
-     * @param nodeFailure called once on an event loop, with the reason, when the node must stop: its metadata is no longer
-     *     reliable, or it was removed from the cluster
+     * @param bus the context on which the event bus receives remote messages; empty for a single node
+     * @param heartbeatMs the interval of heartbeats
+     * @param votersMost the maximum number of voters in the metadata log
+     * @param nodeFailure called once on an event loop, with the reason, when the node must stop: its metadata is no
+     *     longer reliable, or it was removed from the cluster
      */
     public ControlPlane(
             Vertx vertx,
@@ -114,7 +114,7 @@ public final class ControlPlane {
     }
 
     /**
-     * The controller is to hear how large this node's logs are, and how much space is left. Before {@link #register}.
+     * Adds the sizes of this node's logs and its free space to its heartbeats. Call this before {@link #register}.
      *
      * @param minFreeBytes {@code log.dir.min.free.bytes}
      */
@@ -123,11 +123,11 @@ public final class ControlPlane {
     }
 
     /**
-     * Registers this node and starts its heartbeats. Completes when the node may lead: registered, caught up with the metadata
-     * log, and not fenced.
+     * Registers this node and starts its heartbeats. Completes when the node may lead: registered, caught up with the
+     * metadata log, and not fenced.
      *
-     * @param endpoints where clients reach it
-     * @param previousBrokerEpoch what the node had when it was last stopped cleanly; -1 if it was not
+     * @param endpoints the addresses to advertise to clients
+     * @param previousBrokerEpoch the node's epoch at its last stop, or -1 if that stop was not clean
      * @param timeoutMs how long to keep trying: another process of the same node id may have to be fenced first
      * @return the broker epoch of this start
      */
@@ -213,16 +213,17 @@ public final class ControlPlane {
                 .await(vertx, beating.leave());
     }
 
-    /** The broker epoch of this start, of its last registration; -1 before the node is registered. */
+    /** Returns the broker epoch of the latest registration, or -1 before the first one. */
     public long brokerEpoch() {
         Heartbeat beating = heartbeat;
         return beating == null ? -1 : beating.brokerEpoch();
     }
 
     /**
-     * Whether the controller has accepted a heartbeat of this node within the session of a suspected node. Only then can no other
-     * node lead this node's partitions, except by changes that are on their way here. Always true for a single node. A controller
-     * that is cut off still gets its own heartbeats, so it needs contact with other voters as well. Safe from any thread.
+     * Returns true if the controller has accepted a heartbeat within the timeout for suspected nodes. Only then can no
+     * other node lead this node's partitions, except by changes that are on their way here. Always true for a single
+     * node. A controller that is cut off still gets its own heartbeats, so it needs contact with other voters as well.
+     * Safe from any thread.
      */
     public boolean inTouch() {
         ClusterImage image = images.image();
@@ -242,17 +243,17 @@ public final class ControlPlane {
         return heard > voters.size() / 2;
     }
 
-    /** The voters and observers of the metadata log, as this node sees them. */
+    /** Returns the voters and observers of the metadata log, as this node sees them. */
     public QuorumView quorum() {
         return log.describe();
     }
 
-    /** Membership has lost sight of a node. */
+    /** Reports that the membership has lost a node. */
     public void suspect(int nodeId) {
         verticle.suspect(nodeId);
     }
 
-    /** A node's process has ended, says its machine. From any thread. */
+    /** Reports that a node's machine refuses connections, so its process has ended. Thread-safe. */
     public void ended(int nodeId) {
         verticle.ended(nodeId);
     }
@@ -283,7 +284,7 @@ public final class ControlPlane {
         };
     }
 
-    /** Gives up leading the metadata log, so that the others need not miss this node first, and closes it. */
+    /** Resigns as leader of the metadata log, so that the others need not wait for a timeout, and closes the log. */
     public Future<Void> stop() {
         Heartbeat beating = heartbeat;
         if (beating != null) {
@@ -302,7 +303,7 @@ public final class ControlPlane {
                 .compose(any -> vertx.undeploy(deploymentId));
     }
 
-    /** Random for each start of the process. */
+    /** Returns the random id of this start of the process. */
     public Uuid incarnationId() {
         return incarnationId;
     }

@@ -58,11 +58,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts the {@link Controller} of this node: brings it requests from the bus and entries from the metadata log, and carries out what it wants.
+ * Runs the {@link Controller} of this node. It passes it requests from the bus and entries from the metadata log, and
+ * executes its effects.
  *
- * <p>The machine runs on this verticle's event loop; its steps take about a microsecond for each change. Only the log's threads
- * touch files. Each node deploys it once. The deployment completes when the log is open and replayed; {@link #controllerKnown}
- * completes when a controller is elected.
+ * <p>The machine runs on this verticle's event loop; its steps take about a microsecond for each change. Only the log's
+ * threads touch files. Each node deploys it once. The deployment completes when the log is open and replayed;
+ * {@link #controllerKnown} completes when a controller is elected.
  */
 public final class ControllerVerticle extends VerticleBase {
 
@@ -73,7 +74,7 @@ public final class ControllerVerticle extends VerticleBase {
 
     private static final long TICKS_IN_SESSION = 3;
 
-    /** How finely afterwards, and for how long: more than a suspected node has left. */
+    /** The check interval after a node is suspected. The checks continue for longer than such a node's timeout. */
     private static final long ALERT_TICK_MS = 100;
 
     private static final long ALERT_TICKS = 30;
@@ -95,20 +96,21 @@ public final class ControllerVerticle extends VerticleBase {
     private boolean stepping;
     private long alertTicksLeft;
 
-    /** Of the timer that watches the sessions of nodes; there is one while this node controls. */
+    /** The id of the timer that checks the nodes' sessions. It runs only while this node is the controller. */
     private @Nullable Long watchId;
 
     private volatile @Nullable MessageConsumer<?> consumer;
 
-    /** Where all of this runs, from the start on. */
+    /** The context on which the controller runs, or null before the start. */
     private volatile @Nullable Context home;
 
     private final Optional<Context> bus;
     private final NodeChannel<ControllerCall, ControllerCall> channel;
 
     /**
-     * @param bus where the event bus hears other nodes: the controller runs there too, so that a heartbeat wakes one event loop and not two; empty for one of its own
-     * @param votersMost how many nodes are to vote in the metadata log
+     * @param bus the context on which the event bus receives remote messages. The controller shares it, so that a
+     *     heartbeat wakes only one event loop. If empty, it uses the verticle's context
+     * @param votersMost the maximum number of voters in the metadata log
      * @param nodeFailure called once on this verticle's event loop, with the reason, when this node must stop
      */
     ControllerVerticle(
@@ -133,7 +135,7 @@ public final class ControllerVerticle extends VerticleBase {
         this.controller = new Controller(config, policy);
     }
 
-    /** Completes when some node leads the metadata log: from then on requests are worth sending. */
+    /** Completes when the metadata log has a leader, so that requests can succeed. */
     public Future<Void> controllerKnown() {
         return controllerKnown.future();
     }
@@ -155,12 +157,12 @@ public final class ControllerVerticle extends VerticleBase {
         return opened.compose(any -> taking.future());
     }
 
-    /** The event loop that it runs on, once deployed. */
+    /** Returns the controller's context. Call this after deployment. */
     Context context() {
         return Objects.requireNonNull(home, "not started");
     }
 
-    /** Membership has lost sight of a node. From any thread. */
+    /** Reports that the membership has lost a node. Thread-safe. */
     public void suspect(int nodeId) {
         Context mine = home;
         if (mine != null) {
@@ -168,7 +170,7 @@ public final class ControllerVerticle extends VerticleBase {
         }
     }
 
-    /** A node's process has ended, says its machine. From any thread. */
+    /** Reports that a node's machine refuses connections, so its process has ended. Thread-safe. */
     public void ended(int nodeId) {
         Context mine = home;
         if (mine != null) {
@@ -250,7 +252,10 @@ public final class ControllerVerticle extends VerticleBase {
         return response.future();
     }
 
-    /** Drawn only for requests that can create topics: heartbeats come every second, and randomness is expensive. */
+    /**
+     * Returns a random seed only for requests that can create topics, because secure randomness is too expensive for
+     * heartbeats.
+     */
     private TopicIds.Seed seed(ControllerRequest request) {
         return request instanceof CreateTopics || request instanceof ChangeMirror
                 ? new TopicIds.Seed(random.nextLong(), random.nextLong())
@@ -263,7 +268,7 @@ public final class ControllerVerticle extends VerticleBase {
         return new Answer(new Refused(Outcome.refused(error, String.valueOf(failure.getMessage()))), 0);
     }
 
-    /** Steps do not nest: what an effect sets off at once waits until the step's effects are done. */
+    /** Runs a step. Steps do not nest: an event that an effect raises is queued until the current effects are done. */
     private void take(ControllerEvent event) {
         events.add(event);
         if (stepping) {
@@ -314,7 +319,7 @@ public final class ControllerVerticle extends VerticleBase {
                 voteKeeper.tick(vertx, images.image());
                 departed.due(images.image(), SteadyClock.nowMs()).forEach(this::unregister);
             });
-            beAlert(); // the controller before this one may hang
+            beAlert(); // the previous controller may be hung
         } else if (!controls && watchId != null) {
             vertx.cancelTimer(watchId);
             watchId = null;
@@ -343,7 +348,7 @@ public final class ControllerVerticle extends VerticleBase {
         nodeFailure.accept(reason);
     }
 
-    /** The log's threads come in here and leave events for the event loop. */
+    /** Passes the callbacks of the log's threads to the event loop. */
     private final class LogEvents implements MetadataLog.Listener {
 
         @Override

@@ -24,7 +24,7 @@ record QuorumChange(int nodeId, MetadataLog log) {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumChange.class);
     private static final Backoff BACKOFF = Backoff.fixed(200);
 
-    /** The request is another node's to answer. */
+    /** Signals that another node must handle the request. */
     static final class ElsewhereException extends RuntimeException {
 
         private static final long serialVersionUID = 1;
@@ -34,21 +34,21 @@ record QuorumChange(int nodeId, MetadataLog log) {
         }
     }
 
-    /** What is tried. */
+    /** One attempt of a change. */
     interface Attempt<T> {
         /**
-         * @param quorum as it is now, with this node as its leader
-         * @param again whether it was tried before, and may have been done
+         * @param quorum the current members, with this node as leader
+         * @param again true if an earlier attempt may already have succeeded
          */
         Future<T> in(QuorumView quorum, boolean again);
     }
 
     /**
-     * What came of the first attempt that succeeded.
+     * Retries a change until it succeeds or times out.
      *
-     * @param what is changed, for the log of this node
-     * @param patienceMs how long it is tried
-     * @return fails with {@link ElsewhereException}, and at once, if another node leads the log or came to lead it
+     * @param what describes the change for the log
+     * @param patienceMs the timeout
+     * @return the result; it fails at once with {@link ElsewhereException} if another node leads the metadata log
      */
     <T> Future<T> make(Vertx vertx, String what, long patienceMs, Attempt<T> attempt) {
         Deadline deadline = Deadline.after(patienceMs);
@@ -70,12 +70,12 @@ record QuorumChange(int nodeId, MetadataLog log) {
                 .onFailure(failure -> LOG.info("{} cannot be changed yet: {}", what, failure.getMessage()));
     }
 
-    /** A stage of the log's, on the context of the controller. */
+    /** Converts a stage of the log to a future on the controller's context. */
     static <T> Future<T> of(Vertx vertx, CompletionStage<T> stage) {
         return Future.fromCompletionStage(stage, vertx.getOrCreateContext());
     }
 
-    /** What this node cannot do to itself while it leads: it hands over, and then it is another's to do. */
+    /** Resigns and fails with {@link ElsewhereException}, for a change that a leader cannot apply to itself. */
     <T> Future<T> handOver(Vertx vertx) {
         return of(vertx, log.resign())
                 .otherwiseEmpty()
