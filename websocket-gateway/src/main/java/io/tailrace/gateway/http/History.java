@@ -161,14 +161,8 @@ final class History {
         private final List<Match> matches = new ArrayList<>();
         private final Set<Integer> unread = new TreeSet<>();
         private final long deadlineNs;
-        private final int preferred;
 
         Search(Request request, List<Range> ranges, boolean isIndexed) {
-            // Producers can put a key in any partition, so all are compared. Only a scan, which may not finish, starts
-            // with the usual one.
-            this.preferred = isIndexed
-                    ? -1
-                    : SearchResource.preferred(request.topic(), request.scan().filter());
             this.request = request;
             this.ranges = ranges;
             this.deadlineNs = System.nanoTime() + (isIndexed ? LOOKUP_NS : SCAN_NS);
@@ -179,7 +173,7 @@ final class History {
                 return Future.succeededFuture(result(open));
             }
             int wanted = request.count() - matches.size();
-            SearchPlan plan = new SearchPlan(true, open, wanted, preferred);
+            SearchPlan plan = new SearchPlan(true, open, wanted);
             LogSearch.Bounds bounds = new LogSearch.Bounds(deadlineNs - System.nanoTime(), MEMORY.answerBytes());
             return loop.search()
                     .run(request.topic(), plan, request.scan(), wanted, bounds)

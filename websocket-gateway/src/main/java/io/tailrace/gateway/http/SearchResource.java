@@ -26,7 +26,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -34,7 +33,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * {@code POST /v1/topics/:topic/search}: finds matching records on the server, newest or oldest first. Each response is limited in time and
@@ -152,18 +150,8 @@ record SearchResource(Shared shared) {
             TopicImage topic, SearchWish wish, Visitor visitor, LogSearch.Extent open, long momentNs) {
         TopicSchemas schemas = wish.decode() ? TopicSchemas.of(shared.registry(), topic, visitor) : null;
         SearchScan scan = new SearchScan(wish.filter(), wish.text(), wish.preview(), wish.binary(), schemas);
-        SearchPlan plan =
-                new SearchPlan(wish.newestFirst(), open.ranges(), wish.limit(), preferred(topic, wish.filter()));
+        SearchPlan plan = new SearchPlan(wish.newestFirst(), open.ranges(), wish.limit());
         return shared.loop().search().run(topic, plan, scan, wish.limit(), momentNs);
-    }
-
-    /** Returns the partition to search first: the one that Kafka's default partitioner chooses for the key. */
-    static int preferred(TopicImage topic, Filter filter) {
-        ByteBuffer key = filter.key();
-        return key == null || topic.partitions().isEmpty()
-                ? -1
-                : Utils.toPositive(Utils.murmur2(Utils.toArray(key)))
-                        % topic.partitions().size();
     }
 
     /** @param counts whether the client may see counts that include records of other keys */

@@ -28,24 +28,19 @@ public final class SearchPlan {
     private final boolean newestFirst;
     private final Map<Integer, Range> ranges = new TreeMap<>();
     private final List<Match> found = new ArrayList<>();
-    private final int preferred;
     private final Comparator<Match> order;
     private int piece;
 
     /** A part of a partition that is to be read next. */
     public record Piece(int partition, long from, long until) {}
 
-    /**
-     * @param wanted the number of matches; if every record matches, no more are read
-     * @param preferred a partition to search first, as it most likely has the key; -1 for none
-     */
-    public SearchPlan(boolean newestFirst, List<Range> open, int wanted, int preferred) {
+    /** @param wanted the number of matches; if every record matches, no more are read */
+    public SearchPlan(boolean newestFirst, List<Range> open, int wanted) {
         this.newestFirst = newestFirst;
-        this.preferred = preferred;
-        this.order = order(newestFirst, preferred);
+        this.order = order(newestFirst);
         open.stream().filter(range -> range.length() > 0).forEach(range -> ranges.put(range.partition(), range));
-        // Each partition gets an equal share of the matches, unless one is preferred.
-        this.piece = ranges.containsKey(preferred) ? wanted : 1 + wanted / Math.max(1, ranges.size());
+        // Each partition gets an equal share of the matches.
+        this.piece = 1 + wanted / Math.max(1, ranges.size());
     }
 
     public boolean isNewestFirst() {
@@ -153,7 +148,7 @@ public final class SearchPlan {
         found.addAll(matches);
     }
 
-    /** Sorts the matches, and returns how many have a final place in the order. Those of the preferred partition come first. */
+    /** Sorts the matches, and returns how many have a final place in the order. */
     private int certain() {
         found.sort(order);
         Optional<Range> next = foremost();
@@ -162,27 +157,20 @@ public final class SearchPlan {
         }
         long edge = next.get().edgeMs();
         return (int) found.stream()
-                .takeWhile(match -> match.partition() == preferred
-                        || edge != Range.UNKNOWN
-                                && next.get().partition() != preferred
-                                && (newestFirst ? match.timestampMs() >= edge : match.timestampMs() <= edge))
+                .takeWhile(match -> edge != Range.UNKNOWN
+                        && (newestFirst ? match.timestampMs() >= edge : match.timestampMs() <= edge))
                 .count();
     }
 
-    private static Comparator<Match> order(boolean newestFirst, int preferred) {
+    private static Comparator<Match> order(boolean newestFirst) {
         Comparator<Match> oldest = Comparator.comparingLong(Match::timestampMs)
                 .thenComparingInt(Match::partition)
                 .thenComparingLong(Match::offset);
-        return Comparator.<Match>comparingInt(match -> match.partition() == preferred ? 0 : 1)
-                .thenComparing(newestFirst ? oldest.reversed() : oldest);
+        return newestFirst ? oldest.reversed() : oldest;
     }
 
-    /** Returns the range to read next: the preferred one, then any that was not read yet, then the one that is furthest behind in time. */
+    /** Returns the range to read next: any that was not read yet, then the one that is furthest behind in time. */
     private Optional<Range> foremost() {
-        Range first = ranges.get(preferred);
-        if (first != null) {
-            return Optional.of(first);
-        }
         return ranges.values().stream()
                 .filter(range -> range.edgeMs() == Range.UNKNOWN)
                 .findFirst()

@@ -72,7 +72,7 @@ final class SearchPlanTest {
             List<Match> found = new ArrayList<>();
             List<Range> rest = topic.all();
             while (!rest.isEmpty()) {
-                SearchPlan plan = new SearchPlan(newestFirst, rest, limit, -1);
+                SearchPlan plan = new SearchPlan(newestFirst, rest, limit);
                 int reads = 1 + random.nextInt(4);
                 Optional<SearchPlan.Piece> piece = plan.next(limit);
                 while (piece.isPresent() && reads-- > 0) {
@@ -111,7 +111,7 @@ final class SearchPlanTest {
             List<String> found = new ArrayList<>();
             List<Range> rest = topic.all();
             while (!rest.isEmpty()) {
-                SearchPlan plan = new SearchPlan(newestFirst, rest, 100, -1);
+                SearchPlan plan = new SearchPlan(newestFirst, rest, 100);
                 plan.next(100).ifPresent(piece -> topic.read(plan, piece, 1));
                 List<Match> taken = plan.take(100);
                 int sent = taken.isEmpty() ? 0 : 1 + random.nextInt(taken.size());
@@ -127,20 +127,8 @@ final class SearchPlanTest {
     }
 
     @Test
-    void looksWhereAKeyIsMostLikelyFirst() {
-        SearchPlan plan = new SearchPlan(
-                true, List.of(new Range(0, 0, 10, Range.UNKNOWN), new Range(1, 0, 10, Range.UNKNOWN)), 10, 1);
-        SearchPlan.Piece piece = plan.next(1).orElseThrow();
-        assertThat(piece.partition()).isEqualTo(1);
-        Match match = new Match(1, 4, 100, Buffer.buffer());
-        plan.read(piece, 5, BYTES, List.of(match));
-        assertThat(plan.next(5).orElseThrow().partition()).isZero();
-        assertThat(plan.remaining()).isEqualTo(10);
-    }
-
-    @Test
     void endsWhenAPartitionThatCannotBeReadIsAllThatIsLeft() {
-        SearchPlan plan = new SearchPlan(true, List.of(new Range(0, 0, 10, Range.UNKNOWN)), 5, -1);
+        SearchPlan plan = new SearchPlan(true, List.of(new Range(0, 0, 10, Range.UNKNOWN)), 5);
         plan.skip(0);
         assertThat(plan.next(1)).isEmpty();
         assertThat(plan.rest()).isEmpty();
