@@ -202,15 +202,17 @@ public final class ClusterLogs implements LogShards {
         calls.ask(leader, call, waitMs + PATIENCE_MS)
                 .onSuccess(asked.answer::tryComplete)
                 .onFailure(asked.answer::tryFail);
-        abandon(metadata.image());
+        abandonIfMoved(asked, metadata.image()); // the leader may have changed before the request was listed
         return asked.answer.future().onComplete(done -> waiting.remove(asked));
     }
 
     private void abandon(ClusterImage image) {
-        for (Waiting asked : waiting) {
-            if (leader(image, asked.partition) != asked.leader) {
-                asked.answer.tryFail("another node leads now");
-            }
+        waiting.forEach(asked -> abandonIfMoved(asked, image));
+    }
+
+    private static void abandonIfMoved(Waiting asked, ClusterImage image) {
+        if (leader(image, asked.partition) != asked.leader) {
+            asked.answer.tryFail("another node leads now");
         }
     }
 
