@@ -56,6 +56,7 @@ public record CommandLine(
             "topics",
             "produce",
             "consume",
+            "get",
             "groups",
             "schemas",
             "nodes",
@@ -79,6 +80,7 @@ public record CommandLine(
                         .toList();
             case "produce" -> Produce.verbs();
             case "consume" -> Consume.verbs();
+            case "get" -> Get.verbs();
             case "groups", "group" ->
                 Stream.of(Groups.verbs(), GroupChanges.verbs())
                         .flatMap(List::stream)

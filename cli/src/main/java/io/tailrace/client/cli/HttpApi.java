@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tailrace.client.cli.wire.Address;
+import io.tailrace.client.cli.wire.Cluster;
+import io.tailrace.client.cli.wire.CommandException;
+import io.tailrace.client.cli.wire.Security;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.json.pointer.JsonPointer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.jspecify.annotations.Nullable;
+
+/** Sends JSON requests to the HTTP port of a broker, or to another schema registry. It blocks, and every failure is a {@link CommandException}. */
+final class HttpApi {
+
+    static final String USER_INFO = "basic.auth.user.info";
+
+    private static final String BEARER_TOKEN = "bearer.auth.token";
+    private static final String CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
+    private static final byte BROKER_RESOURCE = 4;
+    private static final int CONNECT_TIMEOUT_MS = 5_000;
+    private static final int READ_TIMEOUT_MS = 30_000;
+    private static final int MAX_RESPONSE_BYTES = 32 << 20;
+
+    /** @param body the parsed JSON, or null if the body is not JSON */
+    record Response(String url, int status, @Nullable Object body) {}
+
+    private final String name;
+    private final List<String> urls;
+    private final Map<String, String> properties;
+    private final Security security;
+    private @Nullable String authorization;
+    private @Nullable SSLSocketFactory sockets;
+
+    /** @param name what messages call the server, such as "the registry" */
+    HttpApi(String name, List<String> urls, Server server) {
+        this.name = name;
+        this.urls = urls;
+        this.properties = server.properties();
+        this.security = new Security(properties);
+    }
+
+    /** Returns the HTTP port of the first broker that reports it and responds there. */
+    static HttpApi ofAnyBroker(String name, Cluster cluster, MetadataResponseData metadata, Server server) {
+        CommandException failure = new CommandException("the cluster has no broker");
+        for (MetadataResponseBroker broker : metadata.brokers()) {
+            try {
+                HttpApi api = new HttpApi(name, List.of(httpUrl(cluster, broker)), server);
+                api.checkCluster(metadata.clusterId());
+                return api;
+            } catch (CommandException unusable) {
+                failure = unusable;
+            }
+        }
+        throw failure;
+    }
+
+    private static String httpUrl(Cluster cluster, MetadataResponseBroker broker) {
+        DescribeConfigsResource resource = new DescribeConfigsResource()
+                .setResourceType(BROKER_RESOURCE)
+                .setResourceName(Integer.toString(broker.nodeId()))
+                .setConfigurationKeys(null);
+        Map<String, String> settings = new HashMap<>();
+        cluster.node(
+                        broker.nodeId(),
+                        new DescribeConfigsRequestData().setResources(List.of(resource)),
+                        new DescribeConfigsResponseData())
+                .results()
+                .forEach(result -> result.configs()
+                        .forEach(
+                                config -> settings.put(config.name(), Objects.requireNonNullElse(config.value(), ""))));
+        String port = settings.getOrDefault("http.port", "").strip();
+        if (!port.matches("[1-9][0-9]{0,4}")) {
+            throw new CommandException("node " + broker.nodeId() + " does not report its HTTP port");
+        }
+        String protocol = settings.getOrDefault("http.security.protocol", "auto");
+        boolean hasKey = settings.keySet().stream().anyMatch(key -> key.startsWith("listener.name.http.ssl.keystore."));
+        boolean isEncrypted = protocol.equalsIgnoreCase("ssl") || protocol.equalsIgnoreCase("auto") && hasKey;
+        return (isEncrypted ? "https://" : "http://") + new Address(broker.host(), Integer.parseInt(port));
+    }
+
+    /** Checks that the port belongs to this cluster. With mapped ports or several local clusters, it may not. */
+    private void checkCluster(@Nullable String clusterId) {
+        Response response = send("GET", "/v1/metadata/id", null);
+        if (response.status() == 401) {
+            throw loginRequired(response);
+        }
+        if (response.status() != 200 || !(response.body() instanceof JsonObject body)) {
+            throw new CommandException(
+                    response.url() + " does not answer like " + name + " (status " + response.status() + ")");
+        }
+        if (!Objects.equals(JsonPointer.from("/scope/clusters/kafka-cluster").queryJson(body), clusterId)) {
+            throw new CommandException(response.url() + " is " + name + " of another cluster");
+        }
+    }
+
+    CommandException loginRequired(Response response) {
+        return new CommandException(name + " at " + response.url() + " requires a valid login: --login NAME, or -X "
+                + USER_INFO + "=NAME:PASSWORD");
+    }
+
+    /** Tries each URL in turn, and logs in if the server asks for it. */
+    Response send(String method, String path, @Nullable JsonObject body) {
+        CommandException failure = null;
+        for (String url : urls) {
+            try {
+                Response response = send(url, method, path, body);
+                if (response.status() == 401 && authorization == null) {
+                    authorization = authorization(url);
+                    return authorization == null ? response : send(url, method, path, body);
+                }
+                return response;
+            } catch (IOException unreachable) {
+                failure = new CommandException(
+                        "no response from " + name + " at " + url + ": " + unreachable, unreachable);
+            }
+        }
+        throw Objects.requireNonNull(failure);
+    }
+
+    /**
+     * Returns the Authorization header, or null. It defaults to the brokers' login, but never sends a password over
+     * HTTP if the brokers use TLS.
+     */
+    private @Nullable String authorization(String url) {
+        if (properties.containsKey(BEARER_TOKEN)) {
+            return "Bearer " + properties.get(BEARER_TOKEN);
+        }
+        return Optional.ofNullable(properties.get(USER_INFO))
+                .or(() -> security.login()
+                        .filter(login -> url.startsWith("https:") || !security.isEncrypted())
+                        .map(login -> login.user() + ":" + login.password()))
+                .map(login -> "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)))
+                .orElse(null);
+    }
+
+    private Response send(String url, String method, String path, @Nullable JsonObject body) throws IOException {
+        HttpURLConnection connection =
+                (HttpURLConnection) URI.create(url + path).toURL().openConnection();
+        if (connection instanceof HttpsURLConnection encrypted) {
+            // Connections are reused only with the same factory.
+            sockets = sockets == null ? security.sslContext().getSocketFactory() : sockets;
+            encrypted.setSSLSocketFactory(sockets);
+        }
+        connection.setConnectTimeout(CONNECT_TIMEOUT_MS);
+        connection.setReadTimeout(READ_TIMEOUT_MS);
+        connection.setInstanceFollowRedirects(false);
+        connection.setRequestMethod(method);
+        connection.setRequestProperty("Accept", CONTENT_TYPE);
+        if (authorization != null) {
+            connection.setRequestProperty("Authorization", authorization);
+        }
+        if (body != null) {
+            connection.setRequestProperty("Content-Type", CONTENT_TYPE);
+            connection.setDoOutput(true);
+            try (OutputStream out = connection.getOutputStream()) {
+                out.write(body.toBuffer().getBytes());
+            }
+        }
+        int status = connection.getResponseCode();
+        try (InputStream in = status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
+            byte[] bytes = in == null ? new byte[0] : in.readNBytes(MAX_RESPONSE_BYTES + 1);
+            if (bytes.length > MAX_RESPONSE_BYTES) {
+                throw new CommandException(
+                        "the response of " + name + " is larger than " + MAX_RESPONSE_BYTES + " bytes");
+            }
+            return new Response(url, status, bytes.length == 0 ? null : Json.decodeValue(Buffer.buffer(bytes)));
+        } catch (DecodeException notJson) {
+            return new Response(url, status, null);
+        }
+    }
+}
