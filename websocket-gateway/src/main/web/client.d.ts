@@ -35,6 +35,8 @@ export interface JsonRecord<T = any> extends TailraceRecord {
   readonly json: T;
   /** The same for the key. */
   readonly keyJson: any;
+  /** The end user whose token wrote the record: the header `tailrace.sender`, which the broker sets and pages cannot. */
+  readonly sender?: string;
 }
 
 export type From =
@@ -126,8 +128,11 @@ export interface Subscription<T = any> extends AsyncIterableIterator<JsonRecord<
   readonly tokens: string[];
   /** Set with `from: { last }`, once the subscription is open. */
   readonly history?: History;
-  /** Returns the records before those of `from: { last }` and of earlier calls: 50, or `limit` up to 1000. It needs `history`. */
-  older(limit?: number): Promise<OlderRecords<T>>;
+  /**
+   * Returns the records before those of `from: { last }` and of earlier calls: 50, or `limit` up to 1000. It needs `history`. A list that has
+   * dropped its oldest records passes the newest dropped one of each partition, and the call begins with those.
+   */
+  older(limit?: number, options?: { dropped?: Pick<TailraceRecord, 'partition' | 'offset'>[] }): Promise<OlderRecords<T>>;
   /** Its own id in `presence`, if it is a member and open. */
   readonly member?: string;
   /**

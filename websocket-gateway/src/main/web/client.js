@@ -39,6 +39,9 @@ const REQUEST_MS = 60_000;
 /** The server's limit for the data of a member or a signal. */
 const MAX_DATA_BYTES = 1024;
 
+/** The header in which the broker names the end user who wrote a record. */
+const SENDER_HEADER = 'tailrace.sender';
+
 /**
  * Rounds without a WebSocket after which the client tries the HTTP fallback; one round if it never had a WebSocket. With unacknowledged
  * records it waits longer, as the server detects duplicates only over a WebSocket.
@@ -776,6 +779,10 @@ class Received {
     return this.#parse('key');
   }
 
+  get sender() {
+    return this.headers.findLast(([name]) => name === SENDER_HEADER)?.[1] ?? undefined;
+  }
+
   /** @param {'key' | 'value'} part */
   #parse(part) {
     const { json, error } = this.decoded?.[part] ?? {};
@@ -807,6 +814,8 @@ class Subscription {
   #abort;
   /** Where `older` continues; null at the oldest record. */
   #rest;
+  /** The lowest offset of each partition that this subscription or `older` has returned. */
+  #lowest = new Map();
   /** The last call of `older`. Calls take turns, as each continues the previous one. @type {Promise<unknown>} */
   #paging = Promise.resolve();
 
@@ -830,17 +839,17 @@ class Subscription {
   }
 
   /** Resolves to the records before those of `from: { last }` and of earlier calls, the oldest first. */
-  older(limit = 50) {
-    const page = this.#paging.then(() => this.#older(limit));
+  older(limit = 50, { dropped = [] } = {}) {
+    const page = this.#paging.then(() => this.#older(limit, dropped));
     this.#paging = page.catch(() => {}); // the caller gets the failure
     return page;
   }
 
-  async #older(limit) {
+  async #older(limit, dropped) {
     if (!this.history) throw new TailraceError('unsupported', false, 'older() needs an open subscription with from: { last }, at a node that reports its history');
     const { filter, decode, signal } = this.#options;
     const records = [];
-    let rest = this.#rest;
+    let rest = this.#restThrough(dropped);
     let partial = false;
     // A response ends after a time limit, so it can have fewer records than there are.
     while (rest && !partial && records.length !== limit) {
@@ -851,7 +860,19 @@ class Subscription {
       rest = found.rest;
     }
     this.#rest = rest; // only now, so that a failed call skips nothing
+    for (const { partition, offset } of records) this.#lowest.set(partition, Math.min(offset, this.#lowest.get(partition) ?? offset));
     return { records: records.reverse(), more: Boolean(rest), partial };
+  }
+
+  /** Extends the ranges that are left to search, so that they end with these records. A range is [partition, from, until, time at its end]. */
+  #restThrough(dropped) {
+    if (dropped.length === 0) return this.#rest;
+    const ranges = new Map(this.#rest?.map((range) => [range[0], range]));
+    for (const { partition, offset } of dropped) {
+      const [, from = this.#lowest.get(partition) ?? 0, until = 0] = ranges.get(partition) ?? [];
+      if (offset >= until) ranges.set(partition, [partition, Math.min(from, offset), offset + 1, -1]);
+    }
+    return [...ranges.values()];
   }
 
   /** Commits all taken records, for a member of a group. Resolves when the commit is durable. */
@@ -984,8 +1005,9 @@ class Subscription {
         this.member = frame.member;
         if (!this.history) this.#rest = frame.history?.rest;
         this.history ??= frame.history;
-        for (const [partition, { token }] of Object.entries(frame.positions)) {
+        for (const [partition, { offset, token }] of Object.entries(frame.positions)) {
           this.#received.set(Number(partition), token);
+          if (!this.#lowest.has(Number(partition))) this.#lowest.set(Number(partition), offset);
           if (!this.#tokens.has(Number(partition))) this.#tokens.set(Number(partition), token);
         }
         this.emit({ type: 'open', positions: frame.positions, ...(frame.history && { history: frame.history }) });
@@ -1359,12 +1381,24 @@ function bytes(it) {
   } catch (failure) {
     throw unwritable(failure.message);
   }
-  const kind = Object.prototype.toString.call(it).slice(8, -1);
-  // Functions; NaN and its like; maps, promises and all else without fields of their own.
-  if (json === undefined || json === 'null' || (json === '{}' && kind !== 'Object')) {
-    throw unwritable(`${typeof it === 'number' ? it : `a value of type ${kind}`} has no JSON; call, await or convert it first`);
-  }
+  if (json === undefined || json === 'null') throw withoutJson(it);
+  if (/null|\{\}/.test(json)) JSON.stringify(it, rejectLoss); // a replacer is slow, and nothing else can stand for a lost value
   return json;
+}
+
+/** JSON has null for NaN and its like, and an empty object for maps, promises and all else without fields of their own. */
+function rejectLoss(name, it) {
+  const isLost = typeof it === 'number' ? !Number.isFinite(it) : typeof it === 'object' && it && !['Object', 'Array', 'String', 'Number', 'Boolean'].includes(kindOf(it)) && Object.keys(it).length === 0;
+  if (isLost) throw withoutJson(it, name);
+  return it;
+}
+
+function kindOf(it) {
+  return Object.prototype.toString.call(it).slice(8, -1);
+}
+
+function withoutJson(it, field) {
+  return unwritable(`${typeof it === 'number' ? it : `a value of type ${kindOf(it)}`}${field ? ` in "${field}"` : ''} has no JSON; call, await or convert it first`);
 }
 
 /** Texts and numbers of JSON. */

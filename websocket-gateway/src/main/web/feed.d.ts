@@ -27,11 +27,18 @@ export interface TopicProgress {
   loading: boolean;
   /** True if records can be missing: a partition is offline, or the search for `from: { last }` was incomplete. */
   partial: boolean;
+  /** True if `loadOlder` can add records. That needs `from: { last }`, and `mode` "all". */
+  hasOlder: boolean;
+  loadingOlder: boolean;
+  /** Why the last `loadOlder` failed. The list stays live, and the call can be repeated. */
+  olderError: Error | undefined;
 }
 
 export interface TopicActions {
   /** Subscribes anew, as after "failed". */
   retry(): void;
+  /** Adds 50 older records, or `count` up to 1000, to the list's start, and raises the list's limit by as many. It never rejects. */
+  loadOlder(count?: number): Promise<void>;
 }
 
 export interface MembersOptions extends Omit<PresenceOptions, 'signal'> {

@@ -6,18 +6,19 @@ const UPDATE_MS = 30;
 
 const DEFAULT_LIMIT = 100;
 
-export const START = { records: [], state: 'connecting', error: undefined, loading: true, partial: false };
+export const START = { records: [], state: 'connecting', error: undefined, loading: true, partial: false, hasOlder: false, loadingOlder: false, olderError: undefined };
 
 export const NO_MEMBERS = { members: [], member: undefined, more: 0, state: 'connecting', error: undefined };
 
 /**
  * Calls `show` with a new view when something has changed, until the function that it returns is called. With a mode of the current state
  * ("latest-per-key", "sample") the list has one record of each key, the one that changed last at the end; a value of null removes it.
+ * The returned function has the method `loadOlder`.
  */
 export function follow(client, topic, { limit, ...options }, show) {
   const end = new AbortController();
   const isTable = options.mode !== undefined && options.mode !== 'all';
-  const max = limit ?? (isTable ? Infinity : DEFAULT_LIMIT);
+  let max = limit ?? (isTable ? Infinity : DEFAULT_LIMIT);
   const table = new Map();
   let view = START;
   let fresh = [];
@@ -26,9 +27,22 @@ export function follow(client, topic, { limit, ...options }, show) {
   let behind;
   const offline = new Set();
   let isHistoryPartial = false;
+  let subscription;
+  /** Whether the log has matching records before all that were received. */
+  let hasMore = false;
+  /** By partition, the newest record that has left the list. Older records continue with these, so the list never has a hole. */
+  const dropped = new Map();
+
+  const trimmed = (records) => {
+    if (view.loadingOlder) return records; // the records in flight adjoin the list's start
+    for (const { partition, offset } of records.splice(0, records.length - max)) {
+      dropped.set(partition, { partition, offset: Math.max(offset, dropped.get(partition)?.offset ?? 0) });
+    }
+    return records;
+  };
 
   const merged = () => {
-    if (!isTable) return [...view.records, ...fresh].slice(-max);
+    if (!isTable) return trimmed([...view.records, ...fresh]);
     for (const it of fresh) {
       const key = it.key instanceof Uint8Array ? it.key.join() : JSON.stringify(it.key); // arrays would differ by identity
       table.delete(key);
@@ -44,7 +58,9 @@ export function follow(client, topic, { limit, ...options }, show) {
   const update = (change) => {
     clearTimeout(timer);
     timer = undefined;
-    view = { ...view, ...change, partial: isHistoryPartial || offline.size > 0, records: fresh.length > 0 ? merged() : view.records };
+    const records = fresh.length > 0 ? merged() : view.records;
+    const hasOlder = !isTable && Boolean(subscription?.history) && (hasMore || dropped.size > 0);
+    view = { ...view, records, hasOlder, partial: isHistoryPartial || offline.size > 0, ...change };
     fresh = [];
     if (!end.signal.aborted) show(view);
   };
@@ -57,6 +73,7 @@ export function follow(client, topic, { limit, ...options }, show) {
       const hasHistory = view.loading && (options.from ?? 'latest') !== 'latest';
       behind = new Set(hasHistory ? Object.keys(event.positions).map(Number) : []);
       isHistoryPartial ||= Boolean(event.history?.partial);
+      hasMore ||= Boolean(event.history?.rest);
       offline.clear();
       update(behind.size > 0 ? { state: 'connecting' } : { state: 'live', loading: false });
     } else if (event.type === 'state' && event.state !== 'catching-up') {
@@ -74,9 +91,10 @@ export function follow(client, topic, { limit, ...options }, show) {
   const read = async () => {
     try {
       if (limit !== undefined && (!Number.isInteger(limit) || limit < 1)) throw new RangeError('limit is how many records the list has: a whole number above 0');
-      for await (const record of client.subscribe(topic, { ...options, onEvent, signal: end.signal })) {
+      subscription = client.subscribe(topic, { ...options, onEvent, signal: end.signal });
+      for await (const record of subscription) {
         fresh.push(record);
-        if (!isTable && fresh.length > max) fresh.shift();
+        if (!isTable) trimmed(fresh);
         updateSoon();
       }
       update({ state: 'closed', loading: false });
@@ -84,11 +102,30 @@ export function follow(client, topic, { limit, ...options }, show) {
       update({ state: 'failed', error, loading: false });
     }
   };
-  read();
-  return () => {
+
+  const loadOlder = async (count) => {
+    if (!view.hasOlder || view.loadingOlder) return;
+    update({ loadingOlder: true, olderError: undefined });
+    try {
+      // As an event handler, this function gets an event in place of a count.
+      const { records, more, partial } = await subscription.older(typeof count === 'number' ? count : undefined, { dropped: [...dropped.values()] });
+      dropped.clear();
+      hasMore = more;
+      isHistoryPartial ||= partial;
+      max = Math.max(max, view.records.length + fresh.length) + records.length;
+      view = { ...view, records: [...records, ...view.records] };
+      update({ loadingOlder: false });
+    } catch (olderError) {
+      update({ loadingOlder: false, olderError });
+    }
+  };
+
+  const stop = () => {
     end.abort();
     clearTimeout(timer);
   };
+  read();
+  return Object.assign(stop, { loadOlder });
 }
 
 /** Calls `show` with a new view of the members after each change, until `stop` is called. */

@@ -11,15 +11,18 @@ export function useTopic(topic, { client = tailrace, onEvent, onGap, ...options 
   const [attempt, setAttempt] = useState(0);
   const retry = useCallback(() => setAttempt((it) => it + 1), []);
   const callbacks = useLatest({ onEvent, onGap });
+  const feed = useRef(undefined);
+  const loadOlder = useCallback(async (count) => feed.current?.loadOlder(count), []);
   // Options are a new object at each rendering, so their content counts.
   const wish = JSON.stringify([topic, options, Boolean(onGap), attempt]);
   useEffect(() => {
     if (!topic) return undefined;
     const calls = { onEvent: (event) => callbacks.current.onEvent?.(event), ...(onGap && { onGap: (gap) => callbacks.current.onGap?.(gap) }) };
-    return follow(client, topic, { ...options, ...calls }, (next) => setView({ view: next, of: wish }));
+    feed.current = follow(client, topic, { ...options, ...calls }, (next) => setView({ view: next, of: wish }));
+    return feed.current;
   }, [client, wish]);
   const current = of === wish ? view : START;
-  return useMemo(() => ({ ...current, retry }), [current, retry]);
+  return useMemo(() => ({ ...current, retry, loadOlder }), [current, retry, loadOlder]);
 }
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */

@@ -9,17 +9,19 @@ import { NO_MEMBERS, START, follow, followMembers } from './feed.js';
 export function useTopic(topic, options = {}) {
   const { refs, show } = refsOf(START);
   const attempt = shallowRef(0);
+  let feed;
   whenMounted(() =>
     watch(
       () => JSON.stringify([toValue(topic), { ...toValue(options), client: undefined }, attempt.value]),
       (wish, before, onCleanup) => {
         show(START);
         const { client = tailrace, ...own } = toValue(options);
-        if (toValue(topic)) onCleanup(follow(toRaw(client), toValue(topic), own, show));
+        feed = toValue(topic) ? follow(toRaw(client), toValue(topic), own, show) : undefined;
+        if (feed) onCleanup(feed);
       },
       { immediate: true },
     ));
-  return { ...refs, retry: () => void attempt.value++ };
+  return { ...refs, retry: () => void attempt.value++, loadOlder: async (count) => feed?.loadOlder(count) };
 }
 
 /** The members of a topic or key. With `data` this client is one of them, and a change of `data` updates its entry. */

@@ -133,7 +133,7 @@ test('what has no JSON is not written as null or {}', async () => {
     written.push(frame.value);
     return { type: 'pubbed', seq: frame.seq, partition: 0, offset: 1 };
   });
-  const empty = [() => 5, Symbol('s'), NaN, new Date(NaN), new Map([[1, 2]]), new Set([1]), Promise.resolve(1), new Error('x'), 5n, 'half \ud83d'];
+  const empty = [() => 5, Symbol('s'), NaN, new Date(NaN), new Map([[1, 2]]), new Set([1]), Promise.resolve(1), new Error('x'), 5n, 'half \ud83d', { a: [NaN] }, { a: new Map([[1, 2]]) }];
   for (const value of empty) {
     await assert.rejects(client.publish('t', value), { name: 'TailraceError', code: 'invalid-record' }, String(value));
   }

@@ -2,29 +2,13 @@
 // The lists behind the hooks, and the hooks in React and Vue without a page.
 
 import assert from 'node:assert/strict';
-import { createRequire } from 'node:module';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import { compileFunction } from 'node:vm';
-import { buildSync } from 'esbuild';
 import { createElement } from 'react';
-import { createRoot } from 'react-dom/client';
 import { renderToString } from 'react-dom/server';
 import { connect } from '../../main/web/client.js';
 import { follow } from '../../main/web/feed.js';
+import { FRAMEWORKS, inReact, unref } from './frameworks.js';
 import { push, serverThat, until } from './mock-server.js';
-
-const require = createRequire(import.meta.url);
-const { effectScope, shallowRef, unref } = require('vue');
-
-/** Loads hooks with the frameworks of this folder, which their own folder cannot import. */
-function load(file) {
-  const entry = fileURLToPath(new URL(`../../main/web/${file}`, import.meta.url));
-  const { outputFiles } = buildSync({ entryPoints: [entry], bundle: true, packages: 'external', format: 'cjs', write: false, logLevel: 'error' });
-  const module = {};
-  compileFunction(outputFiles[0].text, ['module', 'require'])(module, require);
-  return module.exports;
-}
 
 const POSITIONS = { 0: { offset: 0, token: 't' }, 1: { offset: 0, token: 't' } };
 
@@ -82,37 +66,6 @@ test('a list is partial with an incomplete history, and while a partition is off
   client.close();
 });
 
-const inReact = load('react.js');
-const inVue = load('vue.js');
-
-/** Each runs the three hooks, and returns their current results, a setter for the member's data, and a function that unmounts them. */
-const FRAMEWORKS = {
-  React(client, first) {
-    globalThis.window = { HTMLIFrameElement: class {} };
-    const root = createRoot({ nodeType: 1, tagName: 'DIV', ownerDocument: null, addEventListener() {} });
-    const it = { stop: () => root.unmount(), setData: (data) => root.render(createElement(Room, { data })) };
-    function Room({ data }) {
-      it.list = inReact.useTopic('news', { client });
-      it.room = inReact.usePresence('chat', { client, data });
-      it.connection = inReact.useConnectionState(client);
-      return null;
-    }
-    it.setData(first);
-    return it;
-  },
-  Vue(client, first) {
-    const scope = effectScope();
-    const data = shallowRef(first);
-    return scope.run(() => ({
-      list: inVue.useTopic('news', { client }),
-      room: inVue.usePresence('chat', () => ({ client, data: data.value })),
-      connection: inVue.useConnectionState(client),
-      setData: (next) => (data.value = next),
-      stop: () => scope.stop(),
-    }));
-  },
-};
-
 for (const [name, mount] of Object.entries(FRAMEWORKS)) {
   test(`${name} shows members and the connection, updates the member in place, and retries a failed list`, async () => {
     const frames = [];
@@ -138,6 +91,26 @@ for (const [name, mount] of Object.entries(FRAMEWORKS)) {
     await until(() => unref(it.list.state) === 'live');
     it.stop();
     assert.deepEqual(frames.map(([type]) => type).toSorted(), ['sub', 'unsub', 'unsub', 'unwatch']);
+    client.close();
+  });
+}
+
+for (const [name, mount] of Object.entries(FRAMEWORKS)) {
+  test(`${name} loads older records, and keeps the list live if that fails`, async (t) => {
+    const history = { partial: false, rest: [[0, 0, 9, -1]] };
+    const { client } = serverThat(({ type, id }) => type === 'sub' && { type: 'subbed', id, positions: {}, history }, () => ({ features: ['presence'] }));
+    const it = mount(client);
+    await until(() => unref(it.list?.hasOlder));
+
+    await it.list.loadOlder();
+    await until(() => unref(it.list.olderError));
+    assert.deepEqual([it.list.state, it.list.hasOlder, it.list.loadingOlder].map(unref), ['live', true, false]);
+
+    t.mock.method(globalThis, 'fetch', async () => Response.json({ records: [{ partition: 0, offset: 3, value: 'old' }], unread: [], rest: null }));
+    await it.list.loadOlder({ type: 'click' });
+    await until(() => !unref(it.list.hasOlder));
+    assert.deepEqual([unref(it.list.records).map((record) => record.value), unref(it.list.olderError)], [['old'], undefined]);
+    it.stop();
     client.close();
   });
 }

@@ -43,8 +43,9 @@ export async function pages(client: declared.Connection): Promise<number | undef
 
 export function Room(): string {
   const { members, send } = usePresence('chat', { data: { typing: true } });
-  const { loading, retry } = useTopic('chat');
+  const { loading, retry, records, hasOlder, loadOlder } = useTopic('chat');
   retry();
+  if (hasOlder && records[0].sender?.length) loadOlder(20);
   return `${members[0].user} ${send({ x: 1 })} ${loading} ${useConnectionState()} ${usePresenceInVue('chat').more.value.toFixed()}`;
 }
 

@@ -43,6 +43,18 @@ final class TokenTest {
         }
     }
 
+    @Test
+    void opensATokenOfRelease66cc1406() {
+        String fields = "{'by':'shop','user':'mira','until':5,'keyTopics':['chat'],'reads':true,'writes':true,"
+                + "'keys':['mira'],'beginnings':['room7/'],'data':{'a':'é'}}";
+        Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
+        String text = base64.encodeToString(fields.replace('\'', '"').getBytes(UTF_8));
+        byte[] seal = ACCESS.seal("shop", text.getBytes(UTF_8)).orElseThrow();
+
+        assertThat(Token.open(text + "." + base64.encodeToString(seal), ACCESS))
+                .contains(token(KeyScope.of(List.of("mira"), List.of("room7/"))));
+    }
+
     /** They read the field "topics", and know nothing of keys. */
     @Test
     void nodesOfEarlierReleasesRejectATokenForKeys() {

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.broker.BrokerFixture;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the tests of {@code client.js} that need a real node, which are in {@code on-a-node.js} beside those with mock servers. */
+@Timeout(300)
+@Tag("browser")
+final class ClientChannelsIT {
+
+    @Test
+    void historyTokensAndPresenceWorkOnARealNode(@TempDir Path dir) throws Exception {
+        Path checks = NodeTools.file("jose").getParent().getParent();
+        try (BrokerFixture node = BrokerFixture.start(dir, "http.authentication", "basic");
+                Admin admin = node.admin()) {
+            ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
+            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("shop", scram, "secret")))
+                    .all()
+                    .get();
+
+            assertThat(NodeTools.run(checks, "node", "--test-reporter=tap", "on-a-node.js", node.web()))
+                    .contains("# fail 0")
+                    .doesNotContain("# pass 0");
+        }
+    }
+}

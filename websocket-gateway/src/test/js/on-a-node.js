@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+// The client against a real node with the user shop:secret. ClientChannelsIT starts one, and passes its address.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
+import { SignJWT } from 'jose';
+import { WebSocket } from 'ws';
+import { connect } from '../../main/web/client.js';
+import { follow, followMembers } from '../../main/web/feed.js';
+import { FRAMEWORKS, unref } from './frameworks.js';
+
+const NODE = process.argv[2];
+
+async function backend(path, body, method = 'POST') {
+  const response = await fetch(`${NODE}v1/${path}`, { method, headers: { authorization: `Basic ${btoa('shop:secret')}`, 'content-type': 'application/json' }, body: JSON.stringify(body) });
+  assert.ok(response.ok, await response.clone().text());
+  return response.json();
+}
+
+const createTopic = (name, partitions = 1) => backend('admin/topics', { name, partitions });
+const tokenFor = async (name, grants, seconds) => (await backend('tokens', { name, grants, seconds })).token;
+const numbers = (from, until) => Array.from({ length: until - from }, (none, i) => from + i);
+
+/** Returns a client that ends with the test, and its sockets. */
+function page(t, token, open = connect) {
+  const sockets = [];
+  class Socket extends WebSocket {
+    constructor(...given) {
+      super(...given);
+      sockets.push(this);
+    }
+  }
+  const client = open(`${NODE}v1/socket`, { WebSocket: Socket, token });
+  t.after(() => client.close());
+  return { client, sockets };
+}
+
+async function until(condition) {
+  for (let turn = 0; !(await condition()); turn++) {
+    assert.ok(turn < 6000, `never true: ${condition}`);
+    await sleep(10);
+  }
+}
+
+test('a list pages back to the first record of its key, also past those that its limit dropped', async (t) => {
+  await createTopic('paged', 3);
+  const write = async (values) => {
+    for (const value of values) {
+      await backend('topics/paged/records', [{ key: 'room', value, partition: value % 3 }, { key: 'else', value: -1, partition: value % 2 }]);
+      await sleep(2); // partitions are merged by time
+    }
+  };
+  await write(numbers(0, 20));
+  const { client } = page(t, () => tokenFor('mira', [{ topic: 'paged', keys: ['room'] }]));
+  let view;
+  const feed = follow(client, 'paged', { filter: { key: 'room' }, from: { last: 5 }, limit: 6 }, (next) => (view = next));
+  const shown = () => view.records.map((it) => it.json);
+  await until(() => view?.state === 'live');
+  assert.deepEqual([shown(), view.hasOlder], [numbers(15, 20), true]);
+
+  await feed.loadOlder(4);
+  assert.deepEqual(shown(), numbers(11, 20));
+  for (const value of numbers(20, 28)) {
+    await write([value]);
+    await until(() => shown().at(-1) === value);
+  }
+  assert.deepEqual(shown(), numbers(18, 28));
+  await feed.loadOlder(9);
+  assert.deepEqual(shown(), numbers(9, 28));
+  await feed.loadOlder();
+  assert.deepEqual([shown(), view.hasOlder, view.partial, view.olderError], [numbers(0, 28), false, false, undefined]);
+});
+
+test('a table has all keys, and get returns the current value of one', async (t) => {
+  await createTopic('prices', 2);
+  await backend('topics/prices/records', numbers(0, 250).map((value) => ({ key: `k${value}`, value })));
+  const { client } = page(t, () => tokenFor('mira', [{ topic: 'prices', keys: ['k*'] }]));
+  let view;
+  follow(client, 'prices', { from: 'earliest', mode: 'latest-per-key' }, (next) => (view = next));
+  await until(() => view?.state === 'live');
+  assert.equal(view.records.length, 250);
+
+  await client.publish('prices', 1.5, { key: 'k7' });
+  const { json, sender } = await client.get('prices', 'k7');
+  assert.deepEqual([json, sender, (await client.get('prices', 'k8')).sender, await client.get('prices', 'k-absent')], [1.5, 'mira', undefined, null]);
+  await assert.rejects(client.get('prices', 'other'), { code: 'not-authorized' });
+});
+
+test('a new token opens and closes rooms', async (t) => {
+  await createTopic('rooms');
+  await backend('topics/rooms/records', [{ key: 'a', value: 1 }, { key: 'b', value: 2 }]);
+  let keys = ['a'];
+  const { client } = page(t, () => tokenFor('mira', [{ topic: 'rooms', keys }]));
+  const room = (key) => client.subscribe('rooms', { filter: { key }, from: { last: 1 } });
+  const first = room('a');
+  assert.equal((await first.next()).value.json, 1);
+  await assert.rejects(room('b').next(), { code: 'not-authorized' });
+
+  keys = ['a', 'b'];
+  assert.equal((await room('b').next()).value.json, 2);
+  keys = ['b'];
+  await client.refreshToken();
+  await assert.rejects(first.next(), { code: 'not-authorized' });
+});
+
+test('a subscription survives error pages in place of tokens, and ends with a revocation', async (t) => {
+  await createTopic('alerts');
+  await backend('topics/alerts/records', { value: 1 });
+  let failures = [];
+  const { client, sockets } = page(t, () => failures.shift()?.() ?? tokenFor('eve', [{ topic: 'alerts' }]));
+  const alerts = client.subscribe('alerts', { from: 'earliest' });
+  await alerts.next();
+
+  failures = [() => '<html>502 Bad Gateway</html>', () => Promise.reject(new Error('status 502')), () => '<html>502</html>'];
+  sockets[0].terminate();
+  await backend('topics/alerts/records', { value: 2 });
+  assert.deepEqual([(await alerts.next()).value.json, failures], [2, []]);
+
+  failures = [() => Promise.reject(Object.assign(new Error('logged out'), { retriable: false }))];
+  await backend('tokens/revoke', { name: 'eve' });
+  await assert.rejects(alerts.next(), { message: 'logged out' });
+  assert.equal(client.state, 'failed');
+});
+
+test('a member updates its data without leaving, and its signals name it', async (t) => {
+  await createTopic('cursors');
+  const join = (name, options) => {
+    const it = {};
+    const { client } = page(t, () => tokenFor(name, [{ topic: 'cursors', keys: ['doc'] }]));
+    return Object.assign(it, followMembers(client, 'cursors', { key: 'doc', ...options }, (next) => (it.view = next)));
+  };
+  const seen = [];
+  const zoe = join('zoe', { onEvent: ({ type }) => seen.push(type), onSignal: (signal) => seen.push(signal) });
+  const mira = join('mira', { data: { typing: false } });
+  await until(() => zoe.view?.members.length === 1 && mira.view?.state === 'live');
+
+  mira.setData({ typing: true });
+  await until(() => zoe.view.members[0].data.typing);
+  assert.equal(mira.send({ x: 1 }), true);
+  await until(() => seen.length > 1);
+  assert.deepEqual(seen, ['joined', { key: 'doc', user: 'mira', data: { x: 1 } }]);
+});
+
+test('the hooks show history, members, signals and a reconnect', async (t) => {
+  await Promise.all([createTopic('news'), createTopic('chat')]);
+  for (const [key, mount] of Object.entries(FRAMEWORKS)) {
+    await t.test(key, async (inner) => {
+      await backend('topics/news/records', numbers(0, 8).flatMap((value) => [{ key, value }, { key: 'else', value: -1 }]));
+      const signals = [];
+      let mayConnect = Promise.resolve();
+      const [mira, zoe] = ['mira', 'zoe'].map((name) => {
+        const { client, sockets } = page(inner, () => mayConnect.then(() => tokenFor(name, [{ topic: 'news', keys: [key] }, { topic: 'chat', keys: [key] }])));
+        const it = mount(client, { typing: false }, { list: { filter: { key }, from: { last: 3 } }, room: { key, onSignal: (signal) => signals.push([name, signal.user]) } });
+        return Object.assign(it, { client, sockets, shown: () => unref(it.list.records).map((record) => record.json) });
+      });
+      const typists = () => unref(zoe.room.members).filter((it) => it.data.typing).map((it) => it.user);
+      await until(() => [mira, zoe].every((it) => unref(it.list?.state) === 'live' && unref(it.room.members).length === 2));
+      assert.deepEqual([mira.shown(), unref(mira.list.hasOlder), unref(mira.connection)], [[5, 6, 7], true, 'connected']);
+
+      await mira.list.loadOlder();
+      await until(() => !unref(mira.list.hasOlder));
+      assert.deepEqual(mira.shown(), numbers(0, 8));
+
+      mira.setData({ typing: true });
+      await until(() => typists().length > 0);
+      mira.room.send({ x: 1 });
+      await until(() => signals.length > 0);
+      assert.deepEqual([typists(), signals], [['mira'], [['zoe', 'mira']]]);
+
+      let allowConnect;
+      mayConnect = new Promise((resolve) => (allowConnect = resolve));
+      mira.sockets[0].terminate();
+      await until(() => [mira.connection, mira.list.state, mira.room.state].every((it) => unref(it) === 'reconnecting'));
+      await zoe.client.publish('news', 8, { key });
+      allowConnect();
+      await until(() => mira.shown().length === 9 && unref(mira.room.state) === 'live');
+      assert.deepEqual([mira.shown(), unref(mira.list.records).at(-1).sender], [numbers(0, 9), 'zoe']);
+
+      mira.stop();
+      await until(() => unref(zoe.room.members).length === 1);
+      zoe.stop();
+    });
+  }
+});
+
+test('a common JWT library signs tokens', async (t) => {
+  await createTopic('signed');
+  const { issuer, key } = await backend('tokens/key');
+  const token = () => new SignJWT({ grants: [{ topic: 'signed', keys: ['own'] }] })
+    .setProtectedHeader({ alg: 'HS256' }).setIssuer(issuer).setSubject('ada').setIssuedAt().setExpirationTime('1h')
+    .sign(new TextEncoder().encode(key));
+  const { client } = page(t, token);
+
+  await client.publish('signed', 1, { key: 'own' });
+  assert.equal((await client.get('signed', 'own')).sender, 'ada');
+  await assert.rejects(client.publish('signed', 1, { key: 'other' }), { code: 'not-authorized' });
+});
+
+test('the client.js of release 66cc1406 works unchanged', async (t) => {
+  const source = gunzipSync(readFileSync(new URL('released/client-66cc1406.js.gz', import.meta.url)));
+  const released = await import(`data:text/javascript;base64,${source.toString('base64')}`);
+  await createTopic('released', 2);
+  await backend('topics/released/records', ['mira', 'zoe', 'mira'].map((key, value) => ({ key, value })));
+  const token = async () => (await backend('tokens', { topics: ['released'], keys: ['mira'], data: { user: 'mira' } })).token;
+  const { client, sockets } = page(t, token, released.connect);
+  const room = client.subscribe('released', { filter: { key: 'mira' }, from: { last: 5 } });
+  assert.deepEqual([(await room.next()).value.json, (await room.next()).value.json], [0, 2]);
+
+  sockets[0].terminate();
+  await client.publish('released', 3, { key: 'mira' });
+  const { json, headers } = (await room.next()).value;
+  assert.deepEqual([json, headers], [3, []]);
+  await assert.rejects(client.publish('released', 4, { key: 'zoe' }), { code: 'not-authorized' });
+  for await (const members of client.presence('released', { key: 'mira', data: {} })) {
+    if (members.length === 0) continue;
+    assert.deepEqual(members.map((it) => it.data), [{ user: 'mira' }]);
+    break;
+  }
+});
