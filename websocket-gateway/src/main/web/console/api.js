@@ -2,6 +2,7 @@
 // The JSON API of this node, and the socket.
 
 import { connect } from '../client.js';
+import { answered } from './answering.js';
 
 export class ApiError extends Error {
   constructor(status, { code = 'unreachable', text = 'The node does not answer' } = {}) {
@@ -24,7 +25,8 @@ export function api(path, { query, ...options } = {}) {
   for (const [name, value] of Object.entries(query ?? {})) {
     if (value !== '' && value !== null && value !== undefined && value !== false) url.searchParams.set(name, value);
   }
-  return ask(url, options);
+  const response = ask(url, options);
+  return ['cluster', 'traffic'].includes(path) ? response.then((it) => answered(path, it)) : response;
 }
 
 export async function ask(url, { method = 'GET', body, signal }) {

@@ -3,7 +3,9 @@
 
 import { access } from './access.js';
 import { addressOf, stateOf } from './address.js';
+import { answering, onNewNode } from './answering.js';
 import { ApiError, api } from './api.js';
+import { audience } from './audience.js';
 import { button, empty, icon } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { askVisitor, may, readableAccess } from './permissions.js';
@@ -27,6 +29,7 @@ const ROUTES = [
   [/^\/schemas\/([^/]+)$/, subject, 'schemas'],
   [/^\/groups$/, groups, 'groups'],
   [/^\/groups\/([^/]+)$/, group, 'groups'],
+  [/^\/pages$/, audience, 'pages'],
   [/^\/access(?:\/([a-z]+))?$/, access, 'access'],
   [/^\/settings$/, settingsPage, 'settings'],
 ];
@@ -35,6 +38,7 @@ const NAV = [
   ['overview', 'Overview', '#/', 'o'],
   ['topics', 'Topics', '#/topics', 't'],
   ['groups', 'Groups', '#/groups', 'g'],
+  ['pages', 'Pages', '#/pages', 'p'],
   ['schemas', 'Schemas', '#/schemas', 'r'],
   ['access', 'Access', '#/access', 'a'],
   ['settings', 'Settings', '#/settings', 's'],
@@ -68,7 +72,7 @@ document.body.append(
   h('a', { class: 'skip', href: '#main', onclick: (event) => { event.preventDefault(); main.focus(); } }, 'Skip to the page'),
   h('aside', { class: 'side' },
     h('a', { class: 'brand', href: '#/', 'aria-label': 'Tailrace' }, h('img', { src: new URL('icon.svg', import.meta.url).href, alt: '', class: 'logo' }), h('span', null, 'Tailrace')),
-    h('nav', { class: 'nav', 'aria-label': 'Pages' }, links),
+    h('nav', { class: 'nav', 'aria-label': 'Console' }, links),
     visitor,
     state),
   h('div', { class: 'stage' },
@@ -218,13 +222,18 @@ function lookIn(ms) {
   looking = setTimeout(look, ms);
 }
 
+function nodeNames() {
+  const ids = answering().map((it) => it.node);
+  return `${ids.length > 1 ? 'Nodes' : 'Node'} ${ids.join(', ')}`;
+}
+
 async function look() {
   let answers = true;
   try {
     if (!may('describe')) await greet(); // so that a new permission counts soon
     const cluster = may('describe') ? await api('cluster') : null;
     const bad = cluster?.offlinePartitions > 0;
-    refresh(state, h('span', { class: `dot ${bad ? 'bad' : 'good'}` }), h('span', null, h('b', null, cluster ? `Node ${cluster.node}` : 'This node'), h('small', null, bad ? `${cluster.offlinePartitions} partitions offline` : 'in service')));
+    refresh(state, h('span', { class: `dot ${bad ? 'bad' : 'good'}` }), h('span', null, h('b', null, cluster ? nodeNames() : 'This node'), h('small', null, bad ? `${cluster.offlinePartitions} partitions offline` : answering().length > 1 ? 'answer in turn' : 'in service')));
   } catch (failure) {
     answers = failure.status > 0 && failure.status < 500;
     if (failure.status === 401) logInAgain();
@@ -273,5 +282,6 @@ addEventListener('hashchange', () => {
   clearTimeout(scrolling);
   show(history.state ?? {});
 });
+onNewNode(() => answering().length > 1 && lookIn(0));
 greeted.then(look);
 show(history.state ?? {});

@@ -2,6 +2,7 @@
 // The groups that read a topic, and their lag.
 
 import { name } from './api.js';
+import { audienceOf } from './audience.js';
 import { button, empty } from './controls.js';
 import { h, put } from './dom.js';
 import { behind, lag, stateBadge } from './groups.js';
@@ -24,10 +25,11 @@ export function consumers(page, place, topic, places) {
       h('td', { class: 'number' }, behind(one.behindMs)),
       h('td', { class: 'number minor' }, one.members),
       h('td', { class: 'number minor' }, one.partitions)),
-    nothing: () => empty('No group reads this topic', h('p', { class: 'muted' }, 'Groups appear that have committed a place in it, or whose members have partitions of it. Consumers without a group leave no trace.')),
+    nothing: () => empty('No group reads this topic', h('p', { class: 'muted' }, 'Groups appear that have committed a place in it, or whose members have partitions of it. Kafka consumers without a group leave no trace.')),
   });
   put(place,
     places && h('div', { class: 'toolbar tools' }, h('span', { class: 'grow' }), button('Place a group here', { name: 'plus', onclick: () => resetOffsets({ topics: [topic], done: found.load }) })),
+    audienceOf(page, topic),
     found.element);
   found.start();
 }

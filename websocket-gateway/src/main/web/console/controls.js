@@ -7,6 +7,7 @@ const ICONS = {
   overview: 'M3 3h6v8H3zM11 3h6v4h-6zM11 9h6v8h-6zM3 13h6v4H3z',
   topics: 'M3 5h14M3 10h14M3 15h9',
   groups: 'M7 9a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5zM2.5 16c0-2.8 2-4.5 4.5-4.5s4.5 1.7 4.5 4.5M13 9.5a2 2 0 1 0 0-4M14 11.8c2 .3 3.5 1.8 3.5 4.2',
+  pages: 'M3 4h14v12H3zM3 8h14M5.5 6h.01M8 6h.01',
   schemas: 'M7.5 3.5c-3.5 0-.5 6.5-4 6.5 3.5 0 .5 6.5 4 6.5M12.5 3.5c3.5 0 .5 6.5 4 6.5-3.5 0-.5 6.5-4 6.5',
   settings: 'M3 6h7M14 6h3M3 14h3M10 14h7M12 4v4M8 12v4',
   search: 'M9 14.5a5.5 5.5 0 1 0 0-11 5.5 5.5 0 0 0 0 11zM13 13l4 4',
@@ -31,6 +32,11 @@ const ICONS = {
 
 export function icon(name) {
   return s('svg', { viewBox: '0 0 20 20', class: `icon icon-${name}`, 'aria-hidden': 'true' }, s('path', { d: ICONS[name] }));
+}
+
+/** A figure with a title above it and a remark below. */
+export function tile(title, value, more, tone) {
+  return h('div', { class: `tile ${tone || ''}` }, h('h2', null, title), h('div', { class: 'figure' }, value), h('small', null, more));
 }
 
 /** A button with an icon and, if it is to be seen, a text. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { api, name } from './api.js';
 import { chart } from './charts.js';
-import { badge, button, empty, scrolls } from './controls.js';
+import { badge, button, empty, scrolls, tile } from './controls.js';
 import { destroy } from './dialogs.js';
 import { h, put, refresh } from './dom.js';
 import { count, duration, plural, short } from './format.js';
@@ -56,7 +56,7 @@ export async function group(page, id) {
     charts.hidden = isShare;
     const resets = mayOn(known, 'read');
     const deletes = mayOn(known, 'delete');
-    refresh(head, h('h1', { class: 'mono' }, id), stateBadge(known.state), badge(known.type), h('span', { class: 'grow' }),
+    refresh(head, h('h1', { class: 'mono' }, id), known.fallsBehind && badge('falls behind', 'bad'), stateBadge(known.state), badge(known.type), h('span', { class: 'grow' }),
       busy && (resets || deletes) && h('small', { class: 'muted' }, `Stop its members to ${[resets && 'reset', deletes && 'delete'].filter(Boolean).join(' or ')} it`),
       resets && button('Reset offsets', { name: 'reset', onclick: () => resetOffsets({ group: id, topics: [...new Set(known.offsets.map((one) => one.topic))], done: load }), disabled: busy }),
       deletes && button('Delete', { name: 'trash', kind: 'danger quiet', onclick: remove, disabled: busy }));
@@ -142,10 +142,6 @@ function readers(members, { topic, partition }) {
 
 function locked(locks) {
   return locks.reduce((sum, one) => sum + one.last - one.first + 1, 0);
-}
-
-function tile(title, value, more, tone) {
-  return h('div', { class: `tile ${tone || ''}` }, h('h2', null, title), h('div', { class: 'figure' }, value), h('small', null, more));
 }
 
 /** 0,1,2,5 as "0-2, 5". */

@@ -19,7 +19,7 @@ export async function groups(page) {
     columns: COLUMNS,
     row: (one) => linked(one.group, `#/groups/${name(one.group)}`,
       h('td', null, h('a', { class: 'name', href: `#/groups/${name(one.group)}` }, one.group)),
-      h('td', null, one.fallsBehind ? h('span', { title: h('p', null, whyBehind(one)).textContent }, badge('falls behind', 'bad')) : stateBadge(one.state)),
+      h('td', null, one.fallsBehind && [h('span', { title: h('p', null, whyBehind(one)).textContent }, badge('falls behind', 'bad')), ' '], stateBadge(one.state)),
       h('td', { class: 'number' }, lag(one.lag)),
       h('td', { class: 'number' }, behind(one.behindMs)),
       h('td', { class: 'number minor' }, one.members),

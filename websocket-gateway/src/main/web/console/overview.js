@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+import { answering } from './answering.js';
 import { api, name } from './api.js';
 import { backupCard } from './backup.js';
 import { chart, meter } from './charts.js';
-import { badge, button, copy, scrolls } from './controls.js';
+import { badge, button, copy, scrolls, tile } from './controls.js';
 import { h, put, refresh } from './dom.js';
 import { count, duration, minute, plural, short, size } from './format.js';
 import { whyBehind } from './groups.js';
@@ -17,23 +18,23 @@ const REASONS = 3;
 
 export async function overview(page) {
   page.trail(['Overview']);
-  const tiles = h('div', { class: 'tiles' });
+  const tiles = h('div', { class: 'tiles overview' });
   const overload = h('div', { role: 'status' });
   const late = h('div');
   const largest = h('tbody');
   const topics = h('section', { class: 'card' }, h('header', null, h('h2', null, 'Largest topics'), h('a', { href: '#/topics' }, 'All topics')),
     h('div', { class: 'table-frame' }, h('table', null, largest)));
   const nodes = may('describe') ? nodeParts(topics) : null;
-  // The tiles are drawn from what came last, as two questions are asked at different times.
+  // The tiles are drawn from what came last, as their requests run at different times.
   let cluster = null;
-  let traffic = null;
+  let pages = null;
   let found = null;
   let groups = null;
   put(page.main, h('h1', { class: 'unseen' }, 'Overview'), tiles, overload, late, mirrorCard(page), nodes ? nodes.elements : topics, may('describe-configs') && backupCard(page));
 
   function draw() {
     refresh(tiles,
-      cluster ? nodeTiles(cluster, traffic) : found && !nodes && tile('Topics', short(found.total), 'that you may see'),
+      cluster ? nodeTiles(cluster, pages) : found && !nodes && tile('Topics', short(found.total), 'that you may see'),
       groups && (groups.behind > 0
         ? tile('Groups', short(groups.behind), h('a', { href: '#/groups' }, groups.behind === 1 ? 'falls behind' : 'fall behind'), 'warn')
         : tile('Groups', short(groups.total), groups.total === 0 ? 'none yet' : 'none falls behind')));
@@ -41,9 +42,20 @@ export async function overview(page) {
 
   if (nodes) {
     page.every(2_000, async () => {
-      [cluster, traffic] = await Promise.all([api('cluster', { signal: page.signal }), api('traffic', { query: { points: 152 }, signal: page.signal })]);
-      nodes.draw(cluster, traffic);
-      refresh(overload, traffic.overload && h('section', { class: 'card' }, h('p', { class: 'why' }, badge('at its limit', 'warn'), ' This node slows producers down: ', traffic.overload.reason)));
+      cluster = await api('cluster', { signal: page.signal });
+      nodes.draw(cluster);
+      draw();
+    });
+    // A node that hangs delays the request above, and is a reason for overload.
+    page.every(2_000, async () => {
+      await api('traffic', { query: { points: 152 }, signal: page.signal });
+      nodes.drawTraffic();
+      refresh(overload, answering().filter((it) => it.traffic?.overload).map(({ node, traffic }) => h('section', { class: 'card' },
+        h('p', { class: 'why' }, badge('at its limit', 'warn'), ` Node ${node} slows producers down: ${traffic.overload.reason}.`))));
+      draw();
+    });
+    page.every(5_000, async () => {
+      pages = await api('pages', { signal: page.signal });
       draw();
     });
   }
@@ -81,8 +93,10 @@ function nodeParts(topics) {
   const moves = h('div');
   const disks = h('div', { class: 'disks' });
   const start = h('div');
+  const whose = h('p', { class: 'why muted' });
   const elements = [
     start,
+    whose,
     h('div', { class: 'halves' }, bytes.element, requests.element),
     h('section', { class: 'card' }, h('header', null, h('h2', null, 'Brokers')),
       scrolls('Brokers', h('table', null,
@@ -92,11 +106,17 @@ function nodeParts(topics) {
     h('div', { class: 'halves' }, h('section', { class: 'card' }, h('header', null, h('h2', null, 'Disks')), disks), topics),
   ];
 
-  function draw(cluster, traffic) {
-    bytes.draw(traffic.points);
-    requests.draw(traffic.points);
+  function drawTraffic() {
+    const { node, points } = shownTraffic();
+    bytes.draw(points);
+    requests.draw(points);
+    refresh(whose, answering().length > 1 && `Several nodes answer at this address. The charts show node ${node}.`);
+  }
+
+  function draw(cluster) {
+    const isBalanced = answering().length > 1;
     refresh(brokers, cluster.brokers.map((one) => h('tr', null,
-      h('td', null, h('b', null, one.id), ' ', one.controller && badge('controller', 'accent'), ' ', one.id === cluster.node && badge('this node'), ' ', one.stateless && badge('no data')),
+      h('td', null, h('b', null, one.id), ' ', one.controller && badge('controller', 'accent'), ' ', one.id === cluster.node && !isBalanced && badge('this node'), ' ', one.stateless && badge('no data')),
       h('td', { class: 'mono minor' }, one.listeners.filter((at) => at.name !== 'WEBSOCKET').map((at) => `${at.host || location.hostname}:${at.port}`).join(', ') || '–'),
       h('td', { class: 'number' }, short(one.leaders)),
       h('td', { class: 'number minor' }, short(one.inSync), h('span', { class: 'muted' }, ` of ${short(one.replicas)}`)),
@@ -113,7 +133,7 @@ function nodeParts(topics) {
     else refresh(start);
   }
 
-  return { elements, draw };
+  return { elements, draw, drawTraffic };
 }
 
 /** What is left of the moves between nodes, in a sentence. */
@@ -125,8 +145,14 @@ function movesLeft({ replicas, bytes, secondsLeft, missingBytes, slowCopies }) {
     slowCopies > 0 && [' ', badge(slowCopies === 1 ? '1 copy is slower than the producers' : `${slowCopies} copies are slower than the producers`, 'warn')]);
 }
 
-function nodeTiles(cluster, { points }) {
-  const last = points[points.length - 1];
+/** Returns the traffic of one node, which stays the same while a load balancer takes turns. */
+function shownTraffic() {
+  return answering().find((it) => it.traffic)?.traffic ?? { points: [] };
+}
+
+function nodeTiles(cluster, pages) {
+  const last = shownTraffic().points.at(-1);
+  const { node, startedMs } = answering().find((it) => it.cluster)?.cluster ?? cluster;
   const online = cluster.brokers.filter((one) => !one.fenced).length;
   return [
     tile('Brokers', online, online === cluster.brokers.length ? 'all in service' : `of ${cluster.brokers.length}`, online < cluster.brokers.length && 'bad'),
@@ -137,12 +163,9 @@ function nodeTiles(cluster, { points }) {
       cluster.offlinePartitions ? 'bad' : cluster.underReplicatedPartitions ? 'warn' : 'good'),
     tile('Stored', size(cluster.bytes), cluster.brokers.length > 1 ? 'in the logs of all nodes' : 'in logs'),
     tile('Connections', last ? short(last[4]) : '–', 'Kafka clients now'),
-    tile('Up', duration(Date.now() - cluster.startedMs), `node ${cluster.node}`),
+    tile('Pages', pages ? short(pages.connections) : '–', h('a', { href: '#/pages' }, pages?.unreached.length > 0 ? 'on some nodes' : 'connected now')),
+    tile('Up', duration(Date.now() - startedMs), `node ${node}`),
   ];
-}
-
-function tile(title, value, more, tone) {
-  return h('div', { class: `tile ${tone || ''}` }, h('h2', null, title), h('div', { class: 'figure' }, value), h('small', null, more));
 }
 
 function welcome(cluster) {

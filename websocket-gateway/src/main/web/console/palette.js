@@ -9,6 +9,7 @@ const PAGES = [
   ['overview', 'Overview', '#/'],
   ['topics', 'Topics', '#/topics'],
   ['groups', 'Groups', '#/groups'],
+  ['pages', 'Pages', '#/pages'],
   ['schemas', 'Schemas', '#/schemas'],
   ['access', 'Access', '#/access'],
   ['settings', 'Settings', '#/settings'],

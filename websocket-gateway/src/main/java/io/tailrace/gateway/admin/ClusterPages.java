@@ -151,8 +151,10 @@ final class ClusterPages {
                         .add(Math.round(point.bytesOut()))
                         .add(Math.round(point.requests()))
                         .add(point.connections())));
-        JsonObject json =
-                new JsonObject().put("intervalMs", Traffic.INTERVAL_MS).put("points", points);
+        JsonObject json = new JsonObject()
+                .put("node", nodeId)
+                .put("intervalMs", Traffic.INTERVAL_MS)
+                .put("points", points);
         traffic.overload()
                 .ifPresent(it -> json.put("overload", JsonObject.of("cause", it.cause(), "reason", it.reason())));
         return Future.succeededFuture(json);

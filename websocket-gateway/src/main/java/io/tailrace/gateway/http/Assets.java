@@ -39,8 +39,10 @@ public final class Assets {
     private static final List<String> CONSOLE = List.of(
             "access.js",
             "address.js",
+            "answering.js",
             "api.js",
             "app.js",
+            "audience.js",
             "audit.js",
             "avro.js",
             "backup.js",
