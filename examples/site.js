@@ -10,11 +10,15 @@ import { fileURLToPath } from 'node:url';
 const NODE = 'http://localhost:8080';
 const node = process.env.NODE_URL ?? NODE;
 
+/** NAME:PASSWORD, for a node that asks for a login. */
+const login = process.env.NODE_LOGIN && { authorization: `Basic ${Buffer.from(process.env.NODE_LOGIN).toString('base64')}` };
+
 const TYPES = { html: 'text/html', js: 'text/javascript', css: 'text/css' };
 
 /** Sends JSON to the node, and returns its answer. */
 export async function ask(path, body, method = 'POST') {
-  const answer = await fetch(node + path, { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+  const answer = await fetch(node + path, { method, headers: { 'content-type': 'application/json', ...login }, body: JSON.stringify(body) });
+  if (answer.status === 401) throw new Error(`${node} asks for a login: set NODE_LOGIN=NAME:PASSWORD`);
   const result = await answer.json();
   if (!answer.ok) throw Object.assign(new Error(`${path}: ${result.text}`), result);
   return result;
@@ -59,7 +63,7 @@ export function serve(module, routes = {}) {
       return response.writeHead(200, { 'content-type': `${TYPES[type]}; charset=utf-8` }).end(file.replaceAll(NODE, node));
     } catch (failure) {
       const isPost = request.method === 'POST';
-      return response.writeHead(isPost ? 400 : 404).end(isPost ? failure.message : 'there is no such page');
+      return response.writeHead(isPost ? failure.status ?? 400 : 404).end(isPost ? failure.message : 'there is no such page');
     }
   });
   server.listen(process.env.PORT ?? 3000, 'localhost', () => console.log(`Open http://localhost:${server.address().port}`));

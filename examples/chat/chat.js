@@ -2,71 +2,160 @@
 
 import { connect } from 'http://localhost:8080/client.js';
 
+const PAGE_SIZE = 20;
+
+/** A page repeats the signal "typing" this often, and others show it for twice as long. */
+const TYPING_MS = 1_500;
+
 const find = (css) => document.querySelector(css);
-const login = async (user) => (await fetch('/login', { method: 'POST', body: JSON.stringify({ user }) })).json();
+const users = [...document.querySelectorAll('#login button')];
 
 let me;
+let session;
 let client;
-let channel;
 let leaving = new AbortController();
 
-for (const button of document.querySelectorAll('#login button')) button.onclick = () => enter(button.textContent);
+for (const button of users) button.onclick = () => enter(button.textContent).catch(complain);
+find('#logout').onclick = () => backend('/logout').catch(complain);
+
+/** As the token function, it makes the client retry every failure but a logout. */
+async function backend(path, fields) {
+  const response = await fetch(path, { method: 'POST', body: JSON.stringify({ session, ...fields }) });
+  if (response.ok) return response.json();
+  throw Object.assign(new Error(await response.text()), { retriable: response.status !== 401 });
+}
 
 async function enter(user) {
   me = user;
-  const { channels } = await login(user);
-  client = connect(undefined, { name: user, token: async () => (await login(user)).token });
-  find('#login').hidden = true;
-  find('#chat').hidden = false;
+  ({ session } = await backend('/login', { user }));
+  client = connect(undefined, { token: () => backend('/token') });
+  client.onState((state) => {
+    find('#state').textContent = state === 'reconnecting' ? 'Reconnecting …' : '';
+    if (state === 'failed') showChat(false);
+  });
+  showChat(true);
   document.title = `Chat: ${user}`;
   find('#chat h1').textContent = user;
-  find('#channels').replaceChildren(...channels.map((name) => {
-    const button = element('button', name);
-    button.onclick = () => open(name);
-    return element('li', button);
-  }));
+  const channels = await showChannels();
   open(channels[0]);
+  await followInvitations();
 }
 
-function open(name) {
-  channel = name;
+function showChat(isShown) {
+  find('#login').hidden = isShown;
+  find('#chat').hidden = !isShown;
+  if (isShown) find('[role=alert]').textContent = '';
+}
+
+async function showChannels() {
+  const channels = await backend('/channels');
+  find('#channels').replaceChildren(...channels.map((channel) => element('li', action(channel, () => open(channel)))));
+  markChannel();
+  return channels;
+}
+
+function markChannel() {
+  for (const it of document.querySelectorAll('#channels button')) it.ariaCurrent = it.textContent === find('#channel').textContent;
+}
+
+/** The backend writes to the user's inbox when it has added a channel, which only a new token opens. */
+async function followInvitations() {
+  for await (const { json } of client.subscribe('chat-inbox', { filter: { key: me } })) {
+    await client.refreshToken();
+    await showChannels();
+    find('#state').textContent = `You are now in ${json.channel}.`;
+  }
+}
+
+function open(channel) {
   leaving.abort();
   leaving = new AbortController();
-  for (const it of document.querySelectorAll('#channels button')) it.ariaCurrent = it.textContent === name;
-  find('#channel').textContent = name;
-  find('#messages').replaceChildren();
   const { signal } = leaving;
-  Promise.all([showMessages(signal), showMembers(signal)]).catch(complain);
+  find('#channel').textContent = channel;
+  markChannel();
+  for (const css of ['#messages', '#purpose', '#typing']) find(css).replaceChildren();
+  find('#invite').replaceChildren(...users.map((it) => it.textContent).filter((guest) => guest !== me)
+    .map((guest) => action(`Invite ${guest}`, () => backend('/invite', { channel, guest }).catch(complain))));
+  find('form').onsubmit = (event) => {
+    event.preventDefault();
+    client.publish('chat', { text: find('input').value }, { key: channel }).catch(complain);
+    find('input').value = '';
+  };
+  Promise.all([showPurpose(channel, signal), showMessages(channel, signal), showMembers(channel, signal)]).catch(complain);
   find('input').focus();
 }
 
-async function showMessages(signal) {
+async function showPurpose(channel, signal) {
+  const record = await client.get('chat-purposes', channel);
+  if (!signal.aborted) find('#purpose').textContent = record?.value ?? '';
+}
+
+async function showMessages(channel, signal) {
   const list = find('#messages');
-  for await (const { json, timestamp } of client.subscribe('chat', { filter: { key: channel }, from: { last: 50 }, signal })) {
-    const message = element('div', element('b', json.user), element('time', new Date(timestamp).toLocaleTimeString([], { timeStyle: 'short' })), element('span', json.text));
-    message.className = json.user === me ? 'own' : '';
-    list.append(message);
+  const older = find('#older');
+  const offerOlder = (more, partial) => {
+    older.hidden = !more;
+    if (partial) complain(new Error('Some messages cannot be read now.'));
+  };
+  const onEvent = ({ history }) => history && offerOlder(history.rest, history.partial);
+  const messages = client.subscribe('chat', { filter: { key: channel }, from: { last: PAGE_SIZE }, signal, onEvent });
+  older.hidden = true;
+  older.onclick = () => messages.older(PAGE_SIZE).then(({ records, more, partial }) => {
+    if (signal.aborted) return;
+    list.prepend(...records.map(message));
+    list.scrollTop = 0;
+    offerOlder(more, partial);
+  }, complain);
+  for await (const record of messages) {
+    list.append(message(record));
     list.scrollTop = list.scrollHeight;
   }
 }
 
-/** With `data`, this page is in the list, too. The name comes from the token, so that it is the right one. */
-async function showMembers(signal) {
-  for await (const members of client.presence('chat', { key: channel, data: {}, signal })) {
-    const names = new Set(members.map((it) => it.data.user));
-    find('#members').replaceChildren(...[...names].map((it) => element('li', it)));
+/** The broker names the sender, so a page cannot write as another user. Records of the backend have none. */
+function message({ sender = 'Chat', value, timestamp }) {
+  const time = new Date(timestamp).toLocaleTimeString([], { timeStyle: 'short' });
+  const it = element('div', element('b', sender), element('time', time), element('span', textOf(value)));
+  it.className = sender === me ? 'own' : '';
+  return it;
+}
+
+/** A member can write anything to its channel, and that must not break the pages of the others. */
+function textOf(value) {
+  try {
+    return String(JSON.parse(value).text);
+  } catch {
+    return '';
   }
 }
 
-find('form').onsubmit = (event) => {
-  event.preventDefault();
-  const { text } = event.target.elements;
-  client.publish('chat', { user: me, text: text.value }, { key: channel }).catch(complain);
-  text.value = '';
-};
+/** With `data`, this page is in the list too. Each member's `user` comes from its token. */
+async function showMembers(channel, signal) {
+  let typingEnds;
+  const onSignal = ({ user }) => {
+    find('#typing').textContent = `${user} is typing …`;
+    clearTimeout(typingEnds);
+    typingEnds = setTimeout(() => find('#typing').replaceChildren(), 2 * TYPING_MS);
+  };
+  const room = client.presence('chat', { key: channel, data: { away: document.hidden }, signal, onSignal });
+  document.addEventListener('visibilitychange', () => room.update({ away: document.hidden }), { signal });
+  let typedMs = 0;
+  find('input').oninput = () => {
+    if (Date.now() - typedMs > TYPING_MS && room.send({ typing: true })) typedMs = Date.now();
+  };
+  for await (const members of room) {
+    const isAway = (user) => members.every((it) => it.user !== user || it.data.away);
+    const names = new Set(members.map((it) => it.user));
+    find('#members').replaceChildren(...[...names].map((user) => element('li', isAway(user) ? `${user} (away)` : user)));
+  }
+}
 
 function complain(error) {
-  find('[role=alert]').textContent = error.message;
+  if (error.name !== 'AbortError') find('[role=alert]').textContent = error.message;
+}
+
+function action(text, onclick) {
+  return Object.assign(element('button', text), { type: 'button', onclick });
 }
 
 function element(name, ...content) {

@@ -9,6 +9,8 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,9 +31,10 @@ final class WebExamplesIT {
             """
             const done = arguments[0];
             (async () => {
-              const login = await fetch('/login', { method: 'POST', body: '{"user":"Bob"}' });
+              const post = async (path, body) => (await fetch(path, { method: 'POST', body: JSON.stringify(body) })).json();
+              const session = await post('/login', { user: 'Bob' });
               const { connect } = await import('%sclient.js');
-              const client = connect(undefined, { token: (await login.json()).token });
+              const client = connect(undefined, { token: await post('/token', session) });
               const { value } = await client.subscribe('chat', { filter: { key: 'Ann and Cem' }, from: 'earliest' }).next();
               return value.value;
             })().then(done, (error) => done(error.code));
@@ -59,6 +62,8 @@ final class WebExamplesIT {
 
     @AfterEach
     void stopServer() {
+        browser.open("about:blank"); // else the pages stay members, and ask for tokens
+        other.open("about:blank");
         server.destroy();
     }
 
@@ -67,6 +72,7 @@ final class WebExamplesIT {
         String address = serve("chat");
         browser.open(address);
         browser.named("button", "Ann").click();
+        browser.until("that she is the first member", () -> browser.count("#members li") == 1);
         other.open(address);
         other.named("button", "Bob").click();
         browser.until("both are there", () -> browser.shows("Ann Bob"));
@@ -81,6 +87,54 @@ final class WebExamplesIT {
 
         assertThat(other.shows("Ann and Cem")).isFalse();
         assertThat(other.later(INTRUDER.formatted(node.web()))).isEqualTo("not-authorized");
+    }
+
+    @Test
+    void chatHasOlderMessagesSignalsInvitationsAndALogout() throws Exception {
+        String address = serve("chat");
+        try (KafkaProducer<String, String> producer = node.textProducer()) {
+            for (int i = 0; i < 45; i++) {
+                producer.send(new ProducerRecord<>("chat", "Ann and Cem", "{\"text\":\"note " + i + ".\"}"));
+            }
+        }
+        browser.open(address);
+        browser.named("button", "Ann").click();
+        browser.until("the current value of a key", () -> browser.shows("News for all"));
+        other.open(address);
+        other.named("button", "Bob").click();
+        other.until("that his page is connected", () -> other.shows("Welcome!"));
+
+        browser.named("button", "Ann and Cem").click();
+        browser.until("the last messages", () -> browser.count("#messages div") == 20);
+        browser.named("button", "Older messages").click();
+        browser.until("older ones", () -> browser.count("#messages div") == 40);
+        browser.named("button", "Older messages").click();
+        browser.until("all", () -> browser.count("#messages div") == 45 && !browser.shows("Older messages"));
+        assertThat(browser.find("#messages span").getText()).isEqualTo("note 0.");
+
+        browser.named("button", "Invite Bob").click();
+        other.named("button", "Ann and Cem").click();
+        other.until("the history that his new token opens", () -> other.shows("note 44."));
+        browser.until("a signal", () -> {
+            other.find("input").sendKeys("o");
+            return browser.shows("Bob is typing");
+        });
+        other.type("k\n");
+        browser.until(
+                "the sender",
+                () -> browser.find("#messages div:last-child b").getText().equals("Bob"));
+        other.run("Object.defineProperty(document, 'hidden', { value: true });"
+                + "document.dispatchEvent(new Event('visibilitychange'))");
+        browser.until("his new presence data", () -> browser.shows("Bob (away)"));
+
+        other.open(address);
+        other.named("button", "Ann").click();
+        other.named("button", "Log out everywhere").click();
+        browser.until("that the revocation ends her first page", () -> browser.shows("You are logged out."));
+        other.until("the same", () -> other.shows("You are logged out."));
+        for (Chromium page : List.of(browser, other)) {
+            assertThat(page.complaints()).allMatch(line -> line.contains("revoked") || line.contains("401"));
+        }
     }
 
     @Test
