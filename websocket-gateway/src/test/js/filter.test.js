@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addressOf, stateOf } from '../../main/web/console/address.js';
-import { divide, fieldOf, parse, suggestion, textTest } from '../../main/web/console/filter.js';
+import { divide, fieldOf, parse, suggestion, textTest, unsupported } from '../../main/web/console/filter.js';
 
 test('tests of key, headers and fields are those of the protocol, and the rest is text', () => {
   assert.deepEqual(parse('key:a header.type:b json.total>=1e2 json.name:"Mira K" json.city:O* lost order'), {
@@ -114,4 +114,9 @@ test('an address has what is not as usual, and gives it back', () => {
   assert.deepEqual(stateOf(new URLSearchParams(address.split('?')[1]), usual), state);
   assert.equal(addressOf('/topics', usual, usual), '#/topics');
   assert.deepEqual(stateOf(new URLSearchParams('page=-1&sort=bytes'), usual), { ...usual, sort: 'bytes' });
+});
+
+test('operators that filters lack are named, and ordinary words are not', () => {
+  for (const written of ['key:bin OR key:rtl', 'json.a:1 or json.a:2', 'NOT error', 'key:a key:b']) assert.ok(unsupported(written), written);
+  for (const written of ['this or that', 'OR', 'key:a "OR"', 'key:a key:a*', '/a|b/', '']) assert.equal(unsupported(written), undefined, written);
 });

@@ -9,6 +9,7 @@ import { base64, isReadable } from './bytes.js';
 import { cutSize, encoded, isBinary, partOf, read } from './formats.js';
 
 const COMPARISONS = { ':': 'eq', '=': 'eq', '!=': 'ne', '<': 'lt', '<=': 'le', '>': 'gt', '>=': 'ge' };
+const WORDS = /(?:[^\s"]|"[^"]*"?)+/g;
 const SIGNS = { eq: 'is', ne: 'is not', lt: '<', le: '≤', gt: '>', ge: '≥', prefix: 'begins with' };
 
 /** @returns the filter as the protocol has it, the text, and what was understood, in words */
@@ -16,7 +17,7 @@ export function parse(written) {
   const filter = {};
   const rest = [];
   const words = [];
-  for (const word of written.match(/(?:[^\s"]|"[^"]*"?)+/g) ?? []) {
+  for (const word of written.match(WORDS) ?? []) {
     const found = word.match(/^(key|header\.([^:=\s]+?)|json\.([^:=<>!\s]+?))(:|!=|<=|>=|=|<|>)(.+)$/);
     const value = found?.[5].replace(/"/g, '');
     if (!found || value === '' || (!found[3] && found[4] !== ':' && found[4] !== '=')) {
@@ -45,6 +46,16 @@ export function parse(written) {
   const text = rest.join(' ').replace(/^"([^"]*)"$/, '$1');
   if (text) words.push(expression(text) ? `${text} fits somewhere` : `“${text}” is somewhere`);
   return { filter: Object.keys(filter).length > 0 ? filter : undefined, text: text || undefined, words };
+}
+
+/** Returns advice if a filter has operators that do not exist, or tests the key twice; otherwise undefined. */
+export function unsupported(written) {
+  const words = written.match(WORDS) ?? [];
+  const { filter } = parse(written);
+  const operator = words.length > 1 && words.find((word) => (filter ? /^(or|and|not|\|\|?|&&)$/i : /^(OR|AND|NOT|\|\||&&)$/).test(word));
+  if (operator) return `Filters have no “${operator}”: it counts as text, and all tests must match. For one of several texts, write /one|other/.`;
+  if (words.filter((word) => /^key[:=].*[^*]$/.test(word)).length > 1) return 'A filter has one key: the last one counts. For one of several texts, write /one|other/.';
+  return undefined;
 }
 
 /** A number, true, false or null as such; everything else, and what stands in quotes, as text. */

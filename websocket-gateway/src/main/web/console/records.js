@@ -6,7 +6,7 @@ import { gateway, name, search as find } from './api.js';
 import { chooseColumns, columnsOf, fit, isDecodedWhole } from './columns.js';
 import { badge, button, choice, empty, icon, menu } from './controls.js';
 import { h, put, refresh } from './dom.js';
-import { divide, parse, suggestion } from './filter.js';
+import { divide, parse, suggestion, unsupported } from './filter.js';
 import { count, fromInput, plural, size, toInput } from './format.js';
 import { isBinary, partOf, read } from './formats.js';
 import { Tail } from './live.js';
@@ -123,7 +123,8 @@ export function records(page, place, topic, known, load) {
 
   function controls() {
     const { words } = parse(state.filter);
-    put(understood, words.map((one) => badge(one, 'accent')));
+    const advice = unsupported(state.filter);
+    put(understood, words.map((one) => badge(one, 'accent')), advice && h('small', { role: 'status' }, advice));
     if (state.from === 'time') when.value = toInput(Date.parse(state.time));
     if (!extra.contains(document.activeElement)) put(extra, { offset, time: when }[state.from]);
     limit.hidden = state.from === 'live';
@@ -292,7 +293,7 @@ export function records(page, place, topic, known, load) {
   function none({ live, running, unread, scanned, undecided }) {
     if (live) return empty(running ? 'Waiting for records' : 'Paused', h('p', { class: 'muted' }, 'What is written from now on appears here.'));
     if (unread.size > 0) return empty('Nothing found in what can be read', h('p', { class: 'muted' }, 'Other partitions have no leader now.'));
-    if (state.filter && better === null) suggest();
+    if (state.filter && better === null && !unsupported(state.filter)) suggest();
     if (state.filter) return empty(undecided > 0 ? 'Nothing found in what can be decoded' : 'Nothing matches', better && meant(better), h('p', { class: 'muted' }, `${count(scanned)} ${plural(scanned, 'record')} ${scanned === 1 ? 'was' : 'were'} read.`), button('Clear the filter', { onclick: () => change({ filter: (filter.value = '') }) }));
     if (['offset', 'time'].includes(state.from)) return empty('No records from there on', h('p', { class: 'muted' }, 'Choose Newest for the last ones.'));
     return empty('No records here', h('p', { class: 'muted' }, mayWrite() ? 'Produce one, or choose Live and wait for one.' : 'Choose Live and wait for one.'), mayWrite() && button('Produce', { name: 'send', onclick: () => write() }));

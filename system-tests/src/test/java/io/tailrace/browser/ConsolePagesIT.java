@@ -46,6 +46,7 @@ final class ConsolePagesIT {
             "/topics/orders/configuration",
             "/groups",
             "/groups/billing",
+            "/pages",
             "/access/rules",
             "/access/users",
             "/access/quotas",
@@ -146,6 +147,30 @@ final class ConsolePagesIT {
                     (Boolean) browser.run("return document.documentElement.dataset.theme === 'dark'"));
             assertThat(browser.barriers()).as(page + ", dark").isEmpty();
         }
+    }
+
+    @Test
+    void namesHaveRoomOnAPhoneAndTilesFillTheirRows() {
+        try {
+            browser.narrow(390);
+            open("/topics");
+            assertThat(browser.find("td.choosing").getSize().width)
+                    .isLessThan(browser.find("td.choosing + td").getSize().width / 2);
+            browser.narrow(1280);
+            open("/");
+            browser.until("all tiles", () -> browser.count(".tile") == 8);
+            assertThat(browser.run("return Object.values(Object.groupBy(document.querySelectorAll('.tile'),"
+                            + " (it) => it.offsetTop)).map((row) => row.length)"))
+                    .isEqualTo(List.of(4L, 4L));
+        } finally {
+            browser.widen();
+        }
+    }
+
+    @Test
+    void aFilterWithOrSaysThatThereIsNone() {
+        open("/topics/payments?filter=key:bin+OR+key:rtl");
+        browser.until("the advice", () -> browser.shows("Filters have no “OR”"));
     }
 
     @Test
@@ -330,6 +355,7 @@ final class ConsolePagesIT {
         browser.until("the tile", () -> browser.shows("falls behind"));
         browser.named("a", "stuck").click();
         browser.until("how fast it reads", () -> browser.shows("nothing is read there"));
+        assertThat(text("main .toolbar")).contains("falls behind");
         open("/groups");
         browser.until("it first", () -> text("tbody").startsWith("stuck"));
     }
