@@ -85,7 +85,8 @@ spec:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: TAILRACE_LISTENERS, value: "PLAINTEXT://0.0.0.0:9092" }
             - { name: TAILRACE_HTTP_HOST, value: "0.0.0.0" }
-            # The headless service stands for all nodes. The first three pods begin the cluster; more replicas need no change here.
+            # The headless service stands for all nodes. Keep the number equal to "replicas": no second cluster
+            # then begins while any pod has data.
             - { name: TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, value: "tailrace:9192" }
             - { name: TAILRACE_CLUSTER_BEGIN_NODES, value: "3" }
             - { name: TAILRACE_CLUSTER_SECRET_FILE, value: /etc/tailrace/cluster-secret }

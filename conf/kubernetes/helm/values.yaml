@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # helm install tailrace conf/kubernetes/helm; docs/kubernetes.md has examples.
-# Every key can be changed later but those of "storage". To remove nodes, lower "replicas": the upgrade first moves their data to the others.
+# Every key can be changed later but storage.class. To remove nodes, lower "replicas": the upgrade first moves their data to the others.
 image: { repository: tailrace, tag: "", pullPolicy: IfNotPresent }
 
 # Nodes that keep the data. A new cluster begins when all of them run.
 replicas: 3
+# A larger size enlarges the volumes, if their class allows it.
 storage: { size: 20Gi, class: "" }
-# The heap is a quarter of the memory limit, buffers three eighths.
+# The heap is a quarter of the memory limit, buffers three eighths. A node uses at most one core for each 128Mi.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
@@ -22,13 +23,44 @@ env: []
 # What only the nodes know: a secret with the key cluster-secret. One is made if you name none; name one where charts are rendered without the cluster.
 clusterSecret: ""
 
-# Encrypts the ports for clients and browsers. The secret's file holds the private key (PKCS #8) and then the certificates, as cert-manager writes
-# with additionalOutputFormats: [{type: CombinedPEM}]. A renewed file is read without a restart.
-# The certificate must name NAME-clients and *.NAME.NAMESPACE.svc.cluster.local. Jobs trust the secret's file "ca", if it exists.
-tls: { secret: "", file: tls-combined.pem, ca: ca.crt }
+# Encrypts the ports for clients and browsers. Set one of "generate", "issuer" and "secret". A renewed certificate is read without a restart.
+tls:
+  # Creates an authority and a certificate, both for ten years. Clients trust ca.crt of the secret NAME-certificate.
+  generate: false
+  # Gets the certificate from cert-manager, such as { kind: ClusterIssuer, name: internal }
+  issuer: {}
+  # For both: further host names and IP addresses, and the DNS domain of the Kubernetes cluster
+  names: []
+  clusterDomain: cluster.local
+  # Your own secret. Its file holds the private key (PKCS #8) and then the certificates, which must name NAME-clients and
+  # *.NAME.NAMESPACE.svc.cluster.local. Jobs trust the file "ca", if it exists.
+  secret: ""
+  file: tls-combined.pem
+  ca: ca.crt
 
 # A first administrator, with the password in an existing secret. With it, port 9092 and HTTP require a login, and rules (ACLs) apply.
 admin: { secret: "", key: password, user: admin }
+
+# Users and topics that each installation and upgrade creates or updates. What you remove here stays in the cluster.
+#   shop: { secret: shop, key: password, allow: [{ operations: [read, write], topic: orders-* }, { operations: [read], group: shop }] }
+# A rule names a topic, a group, a transactionalId, or has cluster: true. Users need "admin".
+users: {}
+#   orders: { partitions: 6, replicas: 3, config: { retention.ms: 7d } }
+# "replicas" applies only to a new topic, and "partitions" cannot be lowered.
+topics: {}
+
+# Makes this label of a pod's machine the rack of its node, and spreads the pods. It needs a ClusterRole that reads the machines.
+racks: { enabled: false, label: topology.kubernetes.io/zone }
+
+backup:
+  # s3://BUCKET/PREFIX, or else an existing claim that all pods can mount (ReadWriteMany)
+  to: ""
+  claim: ""
+  # The existing secret that encrypts the backup
+  secret: ""
+  key: secret
+  # Fills empty volumes from a point of the backup, such as { name: 20261225c41f09e7-5d02b6aa, at: "2026-12-25T18:30:05.120Z" }
+  restore: {}
 
 # A listener for Kafka clients outside of the cluster, with a service for each pod and one to bootstrap from.
 external:
@@ -41,7 +73,7 @@ external:
   annotations: {}
   loadBalancerSourceRanges: []
 
-# NAME-clients and NAME-http. Each takes "type" and "annotations".
+# NAME-clients and NAME-http. Each takes "type", "nodePort" and "annotations".
 services: { clients: {}, http: {} }
 # Only nodes reach the ports from 9192 on. "ingress" adds rules, as for a further listener.
 networkPolicy: { enabled: true, ingress: [] }
@@ -74,11 +106,12 @@ scaleDown:
   # charts without the cluster. never
   drain: auto
   # Further words of the command "tailrace scale", such as [--login, alice]. The chart adds those for "tls" and "admin".
+  # Without "admin", the Job that creates topics gets them too.
   arguments: []
   # Variables of the command, such as { name: TAILRACE_PASSWORD, valueFrom: { secretKeyRef: { name: alice, key: password } } }
   env: []
 
-# Of the Jobs that empty nodes and create the administrator. Without resources they request 100m and 256Mi, with a limit of 512Mi.
+# Of all Jobs. Without resources they request 100m and 256Mi, with a limit of 512Mi.
 jobs: { resources: {}, podAnnotations: {} }
 
 # Added to the spec of the nodes' pods: tolerations, nodeSelector, topologySpreadConstraints ... Jobs get the fields for placement, images and security.

@@ -33,6 +33,13 @@ as NAME-clients would be too long. A StatefulSet with over 52 can be created, bu
 {{ .Values.clusterSecret | default (include "tailrace.name" .) }}
 {{- end }}
 
+{{/* The Secret with the nodes' certificate; empty without TLS. */}}
+{{- define "tailrace.tlsSecret" -}}
+{{- if .Values.tls.secret }}{{ .Values.tls.secret }}
+{{- else if or .Values.tls.generate .Values.tls.issuer }}{{ include "tailrace.name" . }}-certificate
+{{- end }}
+{{- end }}
+
 {{- define "tailrace.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -53,8 +60,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- with omit $labels "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}{{ toYaml . }}{{ end }}
 {{- end }}
 
+{{/* Racks need an account, as the default one of the namespace must not get further permissions. */}}
+{{- define "tailrace.createsAccount" -}}
+{{ if or (.Values.serviceAccount).create (and (.Values.racks).enabled (not (.Values.serviceAccount).name) (not (.Values.pod).serviceAccountName)) }}true{{ end }}
+{{- end }}
+
 {{- define "tailrace.serviceAccount" -}}
-{{ (.Values.serviceAccount).name | default (ternary (include "tailrace.name" .) "" (eq (.Values.serviceAccount).create true)) }}
+{{ (.Values.serviceAccount).name | default (ternary "" (include "tailrace.name" .) (empty (include "tailrace.createsAccount" .))) }}
 {{- end }}
 
 {{- define "tailrace.admin" -}}
@@ -70,9 +82,14 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ if and (kindIs "float64" .) (eq . (floor .)) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
 {{- end }}
 
+{{/* One word of a container's shell script. Kubernetes turns $$ into $. */}}
+{{- define "tailrace.word" -}}
+'{{ include "tailrace.text" . | replace "'" "'\\''" | replace "$" "$$" }}'
+{{- end }}
+
 {{/* The name of the listener for clients in the cluster. With an administrator its protocol is SASL_ and this name. */}}
 {{- define "tailrace.listener" -}}
-{{ ternary "SSL" "PLAINTEXT" (not (empty .Values.tls.secret)) }}
+{{ ternary "SSL" "PLAINTEXT" (not (empty (include "tailrace.tlsSecret" .))) }}
 {{- end }}
 
 {{/* The variables of a node, as a list. Of several with one name only the last remains: server-side apply rejects duplicates. */}}
@@ -102,7 +119,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- if ne .part "storage" }}
 - { name: TAILRACE_NODE_STORAGE, value: none }
 {{- end }}
-{{- if .Values.tls.secret }}
+{{- if (include "tailrace.tlsSecret" .) }}
 - { name: TAILRACE_SSL_KEYSTORE_LOCATION, value: "/etc/tailrace-tls/{{ .Values.tls.file }}" }
 - { name: TAILRACE_HTTP_SECURITY_PROTOCOL, value: ssl }
 {{- end }}
@@ -121,6 +138,10 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: TAILRACE_HTTP_AUTHENTICATION, value: basic }
 {{- $_ := set $config "super.users" (list (printf "User:%s" (include "tailrace.admin" .)) (get $config "super.users" | default list | join ";") | compact) }}
 {{- end }}
+{{- with .Values.backup }}{{ if or .to .claim }}
+- { name: TAILRACE_BACKUP_TO, value: {{ .to | default "/var/backups/tailrace" | quote }} }
+- { name: TAILRACE_BACKUP_SECRET, valueFrom: { secretKeyRef: { name: {{ required "a backup needs backup.secret" .secret | quote }}, key: {{ .key | default "secret" | quote }} } } }
+{{- end }}{{ end }}
 {{- range $key, $value := $config }}
 {{- if kindIs "slice" $value }}
 {{- $items := list }}
@@ -182,6 +203,25 @@ spec:
                 {{- include "tailrace.selector" . | nindent 16 }}
                 app.kubernetes.io/component: {{ .part }}
   {{- end }}
+  {{- if and (.Values.racks).enabled (not (hasKey $pod "topologySpreadConstraints")) }}
+  topologySpreadConstraints:
+    - maxSkew: 1
+      topologyKey: {{ include "tailrace.rackLabel" . }}
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels:
+          {{- include "tailrace.selector" . | nindent 10 }}
+          app.kubernetes.io/component: {{ .part }}
+  {{- end }}
+  {{- if or (.Values.racks).enabled $pod.initContainers }}
+  initContainers:
+    {{- if (.Values.racks).enabled }}
+    {{- include "tailrace.rackContainer" . | nindent 4 }}
+    {{- end }}
+    {{- with $pod.initContainers }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- end }}
   containers:
     - name: tailrace
       image: {{ include "tailrace.image" . }}
@@ -197,6 +237,13 @@ spec:
           {{- if (.Values.admin).secret }}
           password=$(printf %s "${ADMIN_PASSWORD:?}" | sed 's/[\\"]/\\&/g');
           export TAILRACE_LISTENER_NAME_{{ $listener }}_PLAIN_SASL_JAAS_CONFIG="org.apache.kafka.common.security.plain.PlainLoginModule required user_{{ include "tailrace.admin" . }}=\"$password\";";
+          {{- end }}
+          {{- if (.Values.racks).enabled }}
+          export TAILRACE_BROKER_RACK="$(cat /etc/tailrace-rack/rack)";
+          {{- end }}
+          {{- if and (eq .part "storage") (.Values.backup).restore }}
+          data=${TAILRACE_LOG_DIRS:-/var/lib/tailrace}; [ -e "${data%%,*}/meta.properties" ] ||
+          bin/tailrace restore --backup {{ include "tailrace.word" .Values.backup.restore.name }} --at {{ include "tailrace.word" .Values.backup.restore.at }} --nodes {{ untilStep 1 (int (add1 .Values.replicas)) 1 | join "," }} || exit;
           {{- end }}
           exec bin/tailrace start
       env:
@@ -227,8 +274,14 @@ spec:
       volumeMounts:
         - { name: data, mountPath: /var/lib/tailrace }
         - { name: secret, mountPath: /etc/tailrace, readOnly: true }
-        {{- if .Values.tls.secret }}
+        {{- if (include "tailrace.tlsSecret" .) }}
         - { name: tls, mountPath: /etc/tailrace-tls, readOnly: true }
+        {{- end }}
+        {{- if (.Values.racks).enabled }}
+        - { name: tailrace-rack, mountPath: /etc/tailrace-rack, readOnly: true }
+        {{- end }}
+        {{- if (.Values.backup).claim }}
+        - { name: tailrace-backup, mountPath: /var/backups/tailrace }
         {{- end }}
         {{- with .Values.volumeMounts }}
         {{- toYaml . | nindent 8 }}
@@ -240,16 +293,23 @@ spec:
     {{- if not (has "secret" $replaced) }}
     - { name: secret, secret: { secretName: {{ include "tailrace.secret" . }} } }
     {{- end }}
-    {{- if and .Values.tls.secret (not (has "tls" $replaced)) }}
-    - { name: tls, secret: { secretName: {{ .Values.tls.secret }} } }
+    {{- if and (include "tailrace.tlsSecret" .) (not (has "tls" $replaced)) }}
+    - { name: tls, secret: { secretName: {{ include "tailrace.tlsSecret" . }} } }
     {{- end }}
     {{- if and (ne .part "storage") (not (has "data" $replaced)) }}
     - { name: data, emptyDir: {} }
     {{- end }}
+    {{- if (.Values.racks).enabled }}
+    - { name: tailrace-rack, emptyDir: {} }
+    - {{ include "tailrace.apiVolume" . | fromYaml | toJson }}
+    {{- end }}
+    {{- with (.Values.backup).claim }}
+    - { name: tailrace-backup, persistentVolumeClaim: { claimName: {{ quote . }} } }
+    {{- end }}
     {{- with $further }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with omit $pod "volumes" }}
+  {{- with omit $pod "volumes" "initContainers" }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
 {{- end }}

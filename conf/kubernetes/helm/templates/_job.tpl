@@ -2,15 +2,16 @@
 {{/*
 A hook that runs commands against the cluster. .task names it, .hook says when, and .script gets the connection's options
 as "$@", followed by .arguments. Its pod lacks the release's selector labels, so no service sends clients to it.
+With .account, the script calls the Kubernetes API as that service account instead.
 */}}
 {{- define "tailrace.job" -}}
 {{- $name := include "tailrace.name" . -}}
 {{- $pod := .Values.pod | default dict -}}
 {{- $given := join " " .arguments -}}
 {{- $options := list "-s" (printf "%s-clients:9092" $name) -}}
-{{- if and .Values.tls.secret (not (has "--tls" .arguments)) }}{{ $options = append $options "--tls" }}{{ end -}}
-{{- $trusts := and .Values.tls.secret (not (contains "ssl.truststore" $given)) -}}
-{{- $isAdmin := and (.Values.admin).secret (not (regexMatch "--login|--command-config|sasl\\.jaas" $given)) -}}
+{{- if and (include "tailrace.tlsSecret" .) (not (has "--tls" .arguments)) }}{{ $options = append $options "--tls" }}{{ end -}}
+{{- $trusts := and (not .account) (include "tailrace.tlsSecret" .) (not (contains "ssl.truststore" $given)) -}}
+{{- $isAdmin := and (not .account) (.Values.admin).secret (not (regexMatch "--login|--command-config|sasl\\.jaas" $given)) -}}
 {{- if $isAdmin }}{{ $options = concat $options (list "--login" (include "tailrace.admin" .)) }}{{ end -}}
 {{- /* Other volumes may be attached to a node's machine, or exist only there. */ -}}
 {{- $volumes := list }}{{ $mounts := list -}}
@@ -22,8 +23,13 @@ as "$@", followed by .arguments. Its pod lacks the release's selector labels, so
 {{- end -}}
 {{- if $trusts }}
 {{- $items := list (dict "key" (.Values.tls.ca | default "ca.crt") "path" "ca.crt") }}
-{{- $volumes = append $volumes (dict "name" "tailrace-ca" "secret" (dict "secretName" .Values.tls.secret "optional" true "items" $items)) }}
+{{- $volumes = append $volumes (dict "name" "tailrace-ca" "secret" (dict "secretName" (include "tailrace.tlsSecret" .) "optional" true "items" $items)) }}
 {{- $mounts = append $mounts (dict "name" "tailrace-ca" "mountPath" "/etc/tailrace-ca" "readOnly" true) }}
+{{- end -}}
+{{- if .account }}
+{{- $pod = merge (dict "serviceAccountName" .account) $pod }}
+{{- $volumes = list (include "tailrace.apiVolume" . | fromYaml) }}
+{{- $mounts = list (dict "name" "tailrace-api" "mountPath" "/etc/tailrace-api" "readOnly" true) }}
 {{- end -}}
 apiVersion: batch/v1
 kind: Job
@@ -125,18 +131,4 @@ for ordinal in $(seq {{ int .Values.replicas }} {{ add .Values.replicas 15 }}); 
   fi
 done
 echo "Ignoring the failure, as no running pod is removed."
-{{- end }}
-
-{{/*
-The nodes' configuration has the administrator only for PLAIN, and HTTP needs a SCRAM password. One that works is not set
-again, as that would end the tokens that the administrator has issued.
-*/}}
-{{- define "tailrace.createAdmin" -}}
-for attempt in $(seq 120); do
-  bin/tailrace users "$@" -X sasl.mechanism=SCRAM-SHA-512 > /dev/null 2>&1 && exit
-  printf '%s\n' "$TAILRACE_PASSWORD" | bin/tailrace users set {{ include "tailrace.admin" . }} "$@" -X sasl.mechanism=PLAIN && exit
-  echo "Attempt $attempt of 120 failed." >&2
-  sleep 5
-done
-exit 1
 {{- end }}

@@ -3,8 +3,8 @@
 {{- $name := include "tailrace.name" . }}
 {{- $external := .Values.external }}
 {{- $type := $external.type | default "LoadBalancer" }}
-{{- if and (hasSuffix "SSL" ($external.protocol | default "SASL_SSL")) (not .Values.tls.secret) }}
-{{- fail "external.protocol uses TLS, which needs tls.secret" }}
+{{- if and (hasSuffix "SSL" ($external.protocol | default "SASL_SSL")) (not (include "tailrace.tlsSecret" .)) }}
+{{- fail "external.protocol uses TLS, which needs tls.secret, tls.generate or tls.issuer" }}
 {{- end }}
 {{- if and (eq $type "LoadBalancer") (not $external.domain) }}
 {{- fail "external.type LoadBalancer needs external.domain: pods advertise POD.DOMAIN" }}

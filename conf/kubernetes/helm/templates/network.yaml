@@ -30,7 +30,7 @@ spec:
   {{- end }}
   selector: {{- include "tailrace.selector" . | nindent 4 }}
   ports:
-    - { name: kafka, port: 9092 }
+    - { name: kafka, port: 9092{{ with ((.Values.services).clients).nodePort }}, nodePort: {{ int . }}{{ end }} }
 ---
 # For browsers, with an Ingress or a load balancer before it: served by stateless nodes, if there are any.
 apiVersion: v1
@@ -49,7 +49,7 @@ spec:
     {{- include "tailrace.selector" . | nindent 4 }}
     app.kubernetes.io/component: {{ ternary "stateless" "storage" .Values.stateless.enabled }}
   ports:
-    - { name: http, port: 8080 }
+    - { name: http, port: 8080{{ with ((.Values.services).http).nodePort }}, nodePort: {{ int . }}{{ end }} }
 {{- if ne (.Values.networkPolicy).enabled false }}
 ---
 apiVersion: networking.k8s.io/v1

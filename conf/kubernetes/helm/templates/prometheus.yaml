@@ -2,7 +2,7 @@
 {{- $prometheus := .Values.prometheus | default dict }}
 {{- $labels := merge dict ($prometheus.labels | default dict) (include "tailrace.labels" . | fromYaml) }}
 {{- if $prometheus.podMonitor }}
-{{- $endpoint := merge (deepCopy ($prometheus.endpoint | default dict)) (dict "port" "http" "path" "/metrics" "scheme" (ternary "http" "https" (empty .Values.tls.secret))) }}
+{{- $endpoint := merge (deepCopy ($prometheus.endpoint | default dict)) (dict "port" "http" "path" "/metrics" "scheme" (ternary "http" "https" (empty (include "tailrace.tlsSecret" .)))) }}
 {{- /* The alerts expect this job. */}}
 {{- $_ := set $endpoint "relabelings" (prepend ($endpoint.relabelings | default list) (dict "action" "replace" "targetLabel" "job" "replacement" "tailrace")) }}
 ---

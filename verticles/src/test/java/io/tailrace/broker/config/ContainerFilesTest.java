@@ -164,6 +164,14 @@ class ContainerFilesTest {
                         "EXTERNAL", it -> assertThat(it.mechanisms()).doesNotContain("PLAIN"));
     }
 
+    /** A chart cannot read files outside of its folder. */
+    @Test
+    void theChartHasACopyOfTheAlerts() {
+        assertThat(CHART.resolve("files/prometheus-alerts.yml"))
+                .as("copy conf/prometheus-alerts.yml to the chart")
+                .hasSameTextualContentAs(Golden.REPOSITORY.resolve("conf/prometheus-alerts.yml"));
+    }
+
     /** Returns the chart's StatefulSets, or none if Helm is not installed. */
     private List<Map<String, Object>> render(String values) throws Exception {
         Path rendered = dir.resolve("chart.yaml");

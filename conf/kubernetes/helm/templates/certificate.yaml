@@ -1,0 +1,84 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */}}
+{{- /*
+Helm generates RSA keys as PKCS #1, and nodes read PKCS #8: the same key behind a DER header with two lengths and the
+algorithm. Templates cannot decode hexadecimal bytes, except as the path of a URL.
+*/}}
+{{- define "tailrace.pkcs8" -}}
+{{- $key := regexReplaceAll "-----[A-Z ]+-----|\\s" . "" | b64dec }}
+{{- $hex := printf "3082%04x020100300d06092a864886f70d01010105000482%04x" (add (len $key) 22) (len $key) }}
+{{- $header := (urlParse (print "/" (regexReplaceAll "(..)" $hex "%${1}"))).path | trimPrefix "/" }}
+{{- printf "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n" (print $header $key | b64enc | wrapWith 64 "\n") }}
+{{- end }}
+
+{{- $tls := .Values.tls }}
+{{- if and $tls.generate (or $tls.issuer $tls.secret) }}
+{{- fail "tls.generate excludes tls.issuer and tls.secret" }}
+{{- end }}
+{{- if or $tls.generate $tls.issuer }}
+{{- $name := include "tailrace.name" . }}
+{{- $secret := include "tailrace.tlsSecret" . }}
+{{- $domain := printf "%s.svc.%s" .Release.Namespace ($tls.clusterDomain | default "cluster.local") }}
+{{- $hosts := list (printf "*.%s.%s" $name $domain) "localhost" }}
+{{- range list (print $name "-clients") (print $name "-http") }}
+{{- $hosts = concat $hosts (list . (printf "%s.%s" . $.Release.Namespace) (printf "%s.%s.svc" . $.Release.Namespace) (printf "%s.%s" . $domain)) }}
+{{- end }}
+{{- if and (.Values.external).enabled .Values.external.domain }}{{ $hosts = append $hosts (print "*." .Values.external.domain) }}{{ end }}
+{{- $addresses := list }}
+{{- range $tls.names }}
+{{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $hosts = append $hosts . }}{{ end }}
+{{- end }}
+
+{{- if $tls.issuer }}
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ $name }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+spec:
+  secretName: {{ $secret }}
+  issuerRef: {{ toJson $tls.issuer }}
+  commonName: {{ $name }}-clients
+  dnsNames: {{ uniq $hosts | toJson }}
+  {{- with $addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
+  privateKey: { encoding: PKCS8 }
+  additionalOutputFormats: [{ type: CombinedPEM }]
+{{- else }}
+{{- /* The authority outlives the release, so clients keep their trust. The certificate is replaced when its names change. */}}
+{{- $stored := (lookup "v1" "Secret" .Release.Namespace (print $name "-authority")).data }}
+{{- $authority := dict }}
+{{- if $stored }}
+{{- $authority = buildCustomCert (get $stored "tls.crt") (get $stored "tls.key") }}
+{{- else }}
+{{- $authority = genCA (print $name " CA") 3650 }}
+{{- end }}
+{{- $inputs := list $hosts $addresses $authority.Cert $tls.file | toJson | sha256sum }}
+{{- $before := lookup "v1" "Secret" .Release.Namespace $secret }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-authority
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+type: kubernetes.io/tls
+data:
+  tls.crt: {{ b64enc $authority.Cert }}
+  tls.key: {{ b64enc $authority.Key }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $secret }}
+  labels: {{- include "tailrace.labels" . | nindent 4 }}
+  annotations: { checksum/inputs: {{ quote $inputs }} }
+data:
+  {{ $tls.ca | default "ca.crt" }}: {{ b64enc $authority.Cert }}
+  {{- if eq (dig "metadata" "annotations" "checksum/inputs" "" $before) $inputs }}
+  {{ $tls.file }}: {{ get $before.data $tls.file }}
+  {{- else }}
+  {{- $issued := genSignedCert (print $name "-clients") $addresses (uniq $hosts) 3650 $authority }}
+  {{ $tls.file }}: {{ print (include "tailrace.pkcs8" $issued.Key) $issued.Cert | b64enc }}
+  {{- end }}
+{{- end }}
+{{- end }}
