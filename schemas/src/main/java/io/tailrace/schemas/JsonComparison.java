@@ -79,7 +79,7 @@ final class JsonComparison {
             return List.of();
         }
         while (assumed.size() > mark) {
-            results.remove(assumed.removeLast());
+            results.remove(assumed.remove(assumed.size() - 1));
         }
         List<Problem> first = problems.stream().limit(MAX_PROBLEMS).toList();
         results.put(key, first);

@@ -141,7 +141,7 @@ final class JsonEvolution {
         }
         return switch (aspects.size()) {
             case 0 -> new Part(schema.asBoolean(true) ? Kind.ANYTHING : Kind.NOTHING, schema);
-            case 1 -> aspects.getFirst().get();
+            case 1 -> aspects.get(0).get();
             default -> new Part(Kind.ALL_OF, schema, aspects);
         };
     }
@@ -282,8 +282,8 @@ final class JsonEvolution {
             boolean isExempt = lenient && !(isRead && written.path("properties").has(name));
             if (!isExempt
                     && !accepts(
-                            JsonRules.ofProperty(read, name).getFirst(),
-                            JsonRules.ofProperty(written, name).getFirst())) {
+                            JsonRules.ofProperty(read, name).get(0),
+                            JsonRules.ofProperty(written, name).get(0))) {
                 return false;
             }
         }

@@ -104,7 +104,9 @@ final class JsonOutput {
         String digits = value.toPlainString();
         // Zeros at the end of the fraction cannot be lost.
         boolean isSafe = value.precision() <= MAX_SAFE_DIGITS
-                || new BigDecimal(Double.toString(Math.clamp(value.doubleValue(), -1e15, 1e15))).compareTo(value) == 0;
+                || new BigDecimal(Double.toString(Math.max(-1e15, Math.min(value.doubleValue(), 1e15))))
+                                .compareTo(value)
+                        == 0;
         if (isSafe && scale >= 0 && scale < Double.MAX_EXPONENT / 4) {
             next().append(digits);
         } else {

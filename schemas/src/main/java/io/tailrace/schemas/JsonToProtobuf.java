@@ -246,7 +246,7 @@ final class JsonToProtobuf {
     private static EnumValueDescriptor constant(EnumDescriptor type, JsonNode json) {
         EnumValueDescriptor found = null;
         if (json.isNull() && ProtobufToJson.isNull(type)) {
-            found = type.getValues().getFirst();
+            found = type.getValues().get(0);
         } else if (json.isInt()) {
             found = type.isClosed()
                     ? type.findValueByNumber(json.intValue())

@@ -2,7 +2,6 @@
 package io.tailrace.schemas;
 
 import com.google.protobuf.DescriptorProtos.Edition;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -47,13 +46,13 @@ final class ProtoEditions {
         if (!declaration.lookingAt()) {
             return text;
         }
+        // A MatchResult has no named groups in Java 17. The matcher is at the same match while the function runs.
+        Matcher construct = CONSTRUCT.matcher(text.substring(declaration.end()));
         return text.substring(0, declaration.start(1)) + "syntax = \"proto3\""
-                + CONSTRUCT
-                        .matcher(text.substring(declaration.end()))
-                        .replaceAll(found -> Matcher.quoteReplacement(rewritten(found)));
+                + construct.replaceAll(found -> Matcher.quoteReplacement(rewritten(construct)));
     }
 
-    private static String rewritten(MatchResult found) {
+    private static String rewritten(Matcher found) {
         if (found.group("names") != null) {
             return "reserved" + found.group("names").replaceAll("\\w+", "\"$0\"") + ";";
         }

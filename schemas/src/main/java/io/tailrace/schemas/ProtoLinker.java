@@ -190,17 +190,18 @@ final class ProtoLinker {
         } catch (DescriptorValidationException e) {
             throw new InvalidSchemaException(
                     e.getProblemSymbolName() + ": " + e.getDescription()
-                            + (missing.isEmpty() ? "" : "; " + notReferenced(missing.getFirst())),
+                            + (missing.isEmpty() ? "" : "; " + notReferenced(missing.get(0))),
                     e);
         }
     }
 
     private static List<String> typeNames(Message part) {
-        return switch (part) {
-            case FieldDescriptorProto field -> List.of(field.getTypeName(), field.getExtendee());
-            case MethodDescriptorProto method -> List.of(method.getInputType(), method.getOutputType());
-            default -> List.of();
-        };
+        if (part instanceof FieldDescriptorProto field) {
+            return List.of(field.getTypeName(), field.getExtendee());
+        }
+        return part instanceof MethodDescriptorProto method
+                ? List.of(method.getInputType(), method.getOutputType())
+                : List.of();
     }
 
     private static String notReferenced(String path) {

@@ -59,14 +59,17 @@ final class ProtoOptions {
     }
 
     private static String writtenValue(Object value) {
-        return switch (value) {
-            case OptionElement.OptionPrimitive word -> word.getValue().toString();
-            case List<?> items ->
-                items.stream().map(ProtoOptions::writtenValue).collect(Collectors.joining(", ", "[", "]"));
-            case Map<?, ?> fields ->
-                braces(fields.entrySet().stream().map(field -> field.getKey() + ": " + writtenValue(field.getValue())));
-            default -> quoted(value.toString());
-        };
+        if (value instanceof OptionElement.OptionPrimitive word) {
+            return word.getValue().toString();
+        }
+        if (value instanceof List<?> items) {
+            return items.stream().map(ProtoOptions::writtenValue).collect(Collectors.joining(", ", "[", "]"));
+        }
+        if (value instanceof Map<?, ?> fields) {
+            return braces(
+                    fields.entrySet().stream().map(field -> field.getKey() + ": " + writtenValue(field.getValue())));
+        }
+        return quoted(value.toString());
     }
 
     /** Converts the written options that have a declaration to fields. */
@@ -136,20 +139,21 @@ final class ProtoOptions {
     }
 
     private static String value(FieldDescriptor field, Object value) {
-        return switch (value) {
-            case Message message ->
-                braces(message.getAllFields().entrySet().stream().flatMap(entry -> {
-                    FieldDescriptor inner = entry.getKey();
-                    String name = inner.isExtension() ? "[" + inner.getFullName() + "]" : inner.getName();
-                    return values(inner, entry.getValue()).map(text -> name + ": " + text);
-                }));
-            case String text -> quoted(text);
-            case ByteString bytes -> "\"" + TextFormat.escapeBytes(bytes) + "\"";
-            case Integer number when ProtobufToJson.isUnsigned(field) -> Integer.toUnsignedString(number);
-            case Long number when ProtobufToJson.isUnsigned(field) -> Long.toUnsignedString(number);
-            case Number number -> number.toString().replace("Infinity", "inf").replace("NaN", "nan");
-            default -> value.toString();
-        };
+        if (value instanceof Message message) {
+            return braces(message.getAllFields().entrySet().stream().flatMap(entry -> {
+                FieldDescriptor inner = entry.getKey();
+                String name = inner.isExtension() ? "[" + inner.getFullName() + "]" : inner.getName();
+                return values(inner, entry.getValue()).map(text -> name + ": " + text);
+            }));
+        }
+        if (value instanceof String text) {
+            return quoted(text);
+        }
+        if (value instanceof ByteString bytes) {
+            return "\"" + TextFormat.escapeBytes(bytes) + "\"";
+        }
+        String text = ProtobufToJson.text(value, ProtobufToJson.isUnsigned(field));
+        return value instanceof Number ? text.replace("Infinity", "inf").replace("NaN", "nan") : text;
     }
 
     private static String braces(Stream<String> fields) {

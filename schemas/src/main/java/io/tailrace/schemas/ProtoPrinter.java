@@ -171,7 +171,8 @@ final class ProtoPrinter {
             }
         }
         Map<Integer, DescriptorProto> inline = new HashMap<>();
-        for (DescriptorProto type : message.getNestedTypeList().reversed()) {
+        for (int i = message.getNestedTypeCount() - 1; i >= 0; i--) {
+            DescriptorProto type = message.getNestedType(i);
             FieldDescriptorProto field = owners.get(type.getName());
             if (field != null && (field.getType() == Type.TYPE_GROUP ? fitsInGroup(type) : isWrittenAsMap(type))) {
                 inline.put(field.getNumber(), type);
@@ -326,7 +327,7 @@ final class ProtoPrinter {
 
     private void statement(String head, List<String> options) {
         if (options.size() < 2) {
-            line(head + (options.isEmpty() ? "" : " [" + options.getFirst() + "]") + ";");
+            line(head + (options.isEmpty() ? "" : " [" + options.get(0) + "]") + ";");
             return;
         }
         line(head + " [");
@@ -365,12 +366,12 @@ final class ProtoPrinter {
     /** The empty line between sections has the indentation of their block. */
     private void separate() {
         if (!isAtStartOfBlock()) {
-            text.repeat("  ", Math.max(0, depth - 1)).append('\n');
+            text.append("  ".repeat(Math.max(0, depth - 1))).append('\n');
         }
     }
 
     private void line(String line) {
-        text.repeat("  ", depth).append(line).append('\n');
+        text.append("  ".repeat(depth)).append(line).append('\n');
     }
 
     /**

@@ -147,11 +147,11 @@ final class ProtoReader {
     }
 
     private List<OptionElement> withoutVisibility(List<OptionElement> options, Consumer<SymbolVisibility> visibility) {
-        if (!isEdition || options.isEmpty() || !options.getFirst().getName().equals(ProtoEditions.VISIBILITY)) {
+        if (!isEdition || options.isEmpty() || !options.get(0).getName().equals(ProtoEditions.VISIBILITY)) {
             return options;
         }
         visibility.accept(
-                options.getFirst().getValue().equals("export")
+                options.get(0).getValue().equals("export")
                         ? SymbolVisibility.VISIBILITY_EXPORT
                         : SymbolVisibility.VISIBILITY_LOCAL);
         return options.subList(1, options.size());
@@ -267,10 +267,12 @@ final class ProtoReader {
 
     private static void ranges(List<Object> values, Consumer<String> names, BiConsumer<Integer, Integer> numbers) {
         for (Object value : values) {
-            switch (value) {
-                case Integer number -> numbers.accept(number, number);
-                case IntRange range -> numbers.accept(range.getFirst(), range.getLast());
-                default -> names.accept(value.toString());
+            if (value instanceof Integer number) {
+                numbers.accept(number, number);
+            } else if (value instanceof IntRange range) {
+                numbers.accept(range.getFirst(), range.getLast());
+            } else {
+                names.accept(value.toString());
             }
         }
     }

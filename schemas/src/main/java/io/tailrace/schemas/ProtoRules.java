@@ -57,7 +57,7 @@ final class ProtoRules {
                 entry.getFullName(),
                 "a map entry needs exactly the fields key = 1 and value = 2");
         require(
-                KEY_TYPES.contains(fields.getFirst().getJavaType()),
+                KEY_TYPES.contains(fields.get(0).getJavaType()),
                 entry.getFullName(),
                 "the key of a map must be an integer, bool or string");
     }
@@ -78,7 +78,7 @@ final class ProtoRules {
 
     private static void checkEnum(EnumDescriptor type) {
         require(
-                type.isClosed() || type.getValues().getFirst().getNumber() == 0,
+                type.isClosed() || type.getValues().get(0).getNumber() == 0,
                 type.getFullName(),
                 "the first value of a proto3 enum must be 0");
         Set<Integer> numbers = new HashSet<>();

@@ -52,7 +52,7 @@ final class ProtobufComparison {
         }
         while (!waiting.isEmpty()) {
             List<Descriptor> pair = waiting.remove();
-            messages(pair.getFirst(), pair.getLast());
+            messages(pair.get(0), pair.get(1));
         }
     }
 

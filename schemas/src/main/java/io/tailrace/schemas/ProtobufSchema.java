@@ -144,13 +144,13 @@ final class ProtobufSchema implements ParsedSchema {
                         new InvalidDataException("the schema has no message '" + JsonText.shortened(recordName) + "'"));
         List<Integer> index = new ArrayList<>();
         for (Descriptor at = found; at != null; at = at.getContainingType()) {
-            index.addFirst(at.getIndex());
+            index.add(0, at.getIndex());
         }
         return List.copyOf(index);
     }
 
     private Descriptor message(List<Integer> index) {
-        Descriptor found = messageAt(file.getMessageTypes(), index.isEmpty() ? 0 : index.getFirst(), index);
+        Descriptor found = messageAt(file.getMessageTypes(), index.isEmpty() ? 0 : index.get(0), index);
         for (int level = 1; level < index.size(); level++) {
             found = messageAt(found.getNestedTypes(), index.get(level), index);
         }

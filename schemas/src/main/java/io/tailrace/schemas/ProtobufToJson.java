@@ -140,12 +140,7 @@ final class ProtobufToJson {
         boolean isUnsigned = isUnsigned(entryType.findFieldByNumber(1));
         Map<String, Object> values = new LinkedHashMap<>();
         for (Object entry : entries) {
-            String key =
-                    switch (get((Message) entry, 1)) {
-                        case Integer number when isUnsigned -> Integer.toUnsignedString(number);
-                        case Long number when isUnsigned -> Long.toUnsignedString(number);
-                        case Object other -> other.toString();
-                    };
+            String key = text(get((Message) entry, 1), isUnsigned);
             values.put(key, get((Message) entry, 2));
         }
         out.open('{');
@@ -156,19 +151,49 @@ final class ProtobufToJson {
         out.close('}');
     }
 
+    /** Returns a scalar as text. Java holds unsigned numbers in signed types. */
+    static String text(Object value, boolean isUnsigned) {
+        if (isUnsigned && value instanceof Integer number) {
+            return Integer.toUnsignedString(number);
+        }
+        return isUnsigned && value instanceof Long number ? Long.toUnsignedString(number) : value.toString();
+    }
+
     private void value(FieldDescriptor field, Object value) {
-        switch (value) {
-            case Integer number -> out.integer(isUnsigned(field) ? Integer.toUnsignedLong(number) : number);
-            case Long number when isUnsigned(field) -> out.unsigned(number);
-            case Long number -> out.integer(number);
-            case Number number -> out.floating(number.doubleValue(), number instanceof Float);
-            case Boolean bool -> out.bool(bool);
-            case ByteString bytes -> out.bytes(bytes.toByteArray());
-            case EnumValueDescriptor constant when isNull(constant.getType()) -> out.nothing();
-            case EnumValueDescriptor constant when constant.getIndex() < 0 -> out.integer(constant.getNumber());
-            case EnumValueDescriptor constant -> out.string(constant.getName());
-            case Message message -> message(message);
-            default -> out.string((String) value);
+        if (value instanceof Number number) {
+            number(field, number);
+        } else if (value instanceof Boolean bool) {
+            out.bool(bool);
+        } else if (value instanceof ByteString bytes) {
+            out.bytes(bytes.toByteArray());
+        } else if (value instanceof EnumValueDescriptor constant) {
+            constant(constant);
+        } else if (value instanceof Message message) {
+            message(message);
+        } else {
+            out.string((String) value);
+        }
+    }
+
+    private void number(FieldDescriptor field, Number value) {
+        if (value instanceof Integer number) {
+            out.integer(isUnsigned(field) ? Integer.toUnsignedLong(number) : number);
+        } else if (value instanceof Long number && isUnsigned(field)) {
+            out.unsigned(number);
+        } else if (value instanceof Long number) {
+            out.integer(number);
+        } else {
+            out.floating(value.doubleValue(), value instanceof Float);
+        }
+    }
+
+    private void constant(EnumValueDescriptor constant) {
+        if (isNull(constant.getType())) {
+            out.nothing();
+        } else if (constant.getIndex() < 0) {
+            out.integer(constant.getNumber());
+        } else {
+            out.string(constant.getName());
         }
     }
 

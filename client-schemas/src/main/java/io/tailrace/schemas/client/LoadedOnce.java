@@ -26,8 +26,8 @@ final class LoadedOnce<V> {
     Uni<V> get(Object key, Supplier<Uni<V>> load) {
         return Uni.createFrom().deferred(() -> {
             CompletableFuture<V> entry = entry(key, load);
-            if (entry.state() == CompletableFuture.State.SUCCESS) {
-                return Uni.createFrom().item(entry.resultNow());
+            if (entry.isDone() && !entry.isCompletedExceptionally()) {
+                return Uni.createFrom().item(entry.join());
             }
             Context caller = vertx.getOrCreateContext();
             // A copy, because a subscriber that cancels must not cancel the others.
@@ -47,7 +47,7 @@ final class LoadedOnce<V> {
             entry = new CompletableFuture<>();
             entries.put(key, entry);
             if (entries.size() > MAX_ENTRIES) {
-                entries.pollFirstEntry();
+                entries.remove(entries.keySet().iterator().next());
             }
         }
         Uni.createFrom().deferred(load::get).subscribe().with(entry::complete, entry::completeExceptionally);

@@ -39,7 +39,7 @@ enum CompatibilityLevel {
             return List.of();
         }
         CompatibilityCheck check = call.settings().newCheck();
-        for (SubjectVersion old : earlier.reversed()) {
+        for (SubjectVersion old : Lists.reversed(earlier)) {
             List<String> problems = problems(call, offer, old, check);
             if (!problems.isEmpty() || !name().endsWith("_TRANSITIVE")) {
                 return problems;

@@ -29,13 +29,14 @@ final class Registrations {
         ObjectNode body = call.body();
         boolean imports = call.settings().mode() == SubjectSettings.Mode.IMPORT;
         List<SubjectVersion> live = call.state().liveVersions(subject);
-        SchemaOffer offer = new SchemaOffer(call, imports || live.isEmpty() ? body : withSchema(body, live.getLast()));
+        SchemaOffer offer =
+                new SchemaOffer(call, imports || live.isEmpty() ? body : withSchema(body, Lists.last(live)));
         int id = RegistryJson.integer(body, "id");
         int version = RegistryJson.integer(body, "version");
         boolean asLatest = version == RegistryCall.LATEST && !imports;
         List<SubjectVersion> candidates = live.stream()
                 .filter(it -> (id <= 0 || it.schema().id() == id) && (version <= 0 || it.version() == version))
-                .filter(it -> !asLatest || (it.equals(live.getLast()) && !hasLegacyIndexes(call, it)))
+                .filter(it -> !asLatest || (it.equals(Lists.last(live)) && !hasLegacyIndexes(call, it)))
                 .toList();
         Optional<SubjectVersion> known = offer.findRegistered(candidates);
         if (known.isPresent()) {
@@ -120,7 +121,7 @@ final class Registrations {
             Set<String> reserved = DataContract.reservedFields(content);
             Set<String> before = earlier.isEmpty()
                     ? Set.of()
-                    : DataContract.reservedFields(earlier.getLast().schema().content());
+                    : DataContract.reservedFields(Lists.last(earlier).schema().content());
             before.stream()
                     .filter(name -> !reserved.contains(name))
                     .forEach(name -> problems.add("The new metadata no longer reserves the field '" + name + "'"));
@@ -171,7 +172,7 @@ final class Registrations {
     /** Soft-deleted versions count. */
     private static int nextVersion(RegistryCall call) {
         List<SubjectVersion> all = call.state().versions(call.subject());
-        return all.isEmpty() ? 1 : after(all.getLast().version(), "version");
+        return all.isEmpty() ? 1 : after(Lists.last(all).version(), "version");
     }
 
     private static int after(int highest, String what) {

@@ -111,7 +111,7 @@ public final class RegistryApi {
         List<String> places = new ArrayList<>(route.places(path));
         if (route.pattern().contains("subjects")
                 && route.pattern().indexOf("subjects") + 1 == route.pattern().indexOf("*")) {
-            String named = SubjectName.in(context(request), places.getFirst());
+            String named = SubjectName.in(context(request), places.get(0));
             String target = state.resolve(named);
             if (!target.equals(named)) {
                 places.set(0, ":" + SubjectName.contextOf(target) + ":" + SubjectName.plain(target));
@@ -124,7 +124,7 @@ public final class RegistryApi {
     /** Whether a successful response never changes, so that a node need not catch up before it. */
     public static boolean readsSchemaById(RegistryRequest request) {
         List<String> path = request.path();
-        return request.isGet() && path.size() == 3 && path.getFirst().equals("schemas");
+        return request.isGet() && path.size() == 3 && path.get(0).equals("schemas");
     }
 
     /** Returns about the heap that the texts of a request and its response take. {@link ParsedSchemas} limits the heap for parsing. */
@@ -137,7 +137,7 @@ public final class RegistryApi {
     }
 
     private static boolean namesContext(RegistryRequest request) {
-        return request.path().size() > 2 && request.path().getFirst().equals("contexts");
+        return request.path().size() > 2 && request.path().get(0).equals("contexts");
     }
 
     private static List<String> pathInContext(RegistryRequest request) {

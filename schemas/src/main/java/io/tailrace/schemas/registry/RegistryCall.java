@@ -36,7 +36,7 @@ record RegistryCall(
 
     /** The subject of the path, in its stored form. Without one: the context, as settings name it. */
     String subject() {
-        return SubjectName.in(context, places.isEmpty() ? "" : places.getFirst());
+        return SubjectName.in(context, places.isEmpty() ? "" : places.get(0));
     }
 
     /** The version of the path, or {@link #LATEST}. */
@@ -86,7 +86,7 @@ record RegistryCall(
     /** Returns the version that the path names, or rejects the request. */
     SubjectVersion find(boolean withDeleted) {
         int version = version();
-        return versions(withDeleted).reversed().stream()
+        return Lists.reversed(versions(withDeleted)).stream()
                 .filter(it -> version == LATEST || it.version() == version)
                 .findFirst()
                 .orElseThrow(this::versionNotFound);

@@ -71,7 +71,7 @@ final class SchemaBodies {
 
     /** Returns the page of a list that {@code offset} and {@code limit} select. A limit below 1 means none. */
     static <T> RegistryDecision list(RegistryCall call, Stream<T> items, Function<T, JsonNode> form) {
-        long maxChars = Math.clamp(call.capacityBytes() / 3, LIST_CHARS, 256 << 20);
+        long maxChars = Math.max(LIST_CHARS, Math.min(call.capacityBytes() / 3, 256 << 20));
         int limit = count(call, "limit", -1);
         StringBuilder body = new StringBuilder("[");
         items.skip(Math.max(0, count(call, "offset", 0)))

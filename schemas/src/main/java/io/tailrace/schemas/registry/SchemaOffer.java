@@ -93,7 +93,7 @@ final class SchemaOffer {
         String subject = SubjectName.in(context, reference.subject());
         List<SubjectVersion> live = call.state().liveVersions(subject);
         int version = reference.version() == RegistryCall.LATEST && !live.isEmpty()
-                ? live.getLast().version()
+                ? Lists.last(live).version()
                 : reference.version();
         call.requireReadable(subject, version);
         return new SchemaReference(reference.name(), reference.subject(), version);
@@ -125,7 +125,7 @@ final class SchemaOffer {
     SchemaContent inherited() {
         List<SubjectVersion> live = call.state().liveVersions(call.subject());
         SchemaContent latest =
-                live.isEmpty() ? content : live.getLast().schema().content();
+                live.isEmpty() ? content : Lists.last(live).schema().content();
         SchemaContent own = content.withContract(
                 (body.hasNonNull(DataContract.METADATA) ? content : latest).metadata(),
                 (body.hasNonNull(DataContract.RULE_SET) ? content : latest).ruleSet());
@@ -153,7 +153,7 @@ final class SchemaOffer {
     /** A request without metadata or rules matches a version that has some. */
     private Optional<SubjectVersion> findAsSent(List<SubjectVersion> versions, boolean ignoresIndexes) {
         boolean keepsIndexes = !skipsMapEntries || !hasEntryBeforeMessage();
-        Optional<SubjectVersion> exact = versions.reversed().stream()
+        Optional<SubjectVersion> exact = Lists.reversed(versions).stream()
                 .filter(it -> it.schema().content().equals(content)
                         || (keepsIndexes && it.schema().content().equals(sent)))
                 .findFirst();
@@ -179,7 +179,7 @@ final class SchemaOffer {
 
     private Optional<SubjectVersion> find(
             List<SubjectVersion> versions, boolean ignoresIndexes, Predicate<SubjectVersion> hasContract) {
-        List<SubjectVersion> candidates = versions.reversed().stream()
+        List<SubjectVersion> candidates = Lists.reversed(versions).stream()
                 .filter(it -> mayBeSame(it.schema()) && hasContract.test(it))
                 .toList();
         return candidates.stream()

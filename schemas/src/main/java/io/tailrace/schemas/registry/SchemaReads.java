@@ -45,7 +45,7 @@ final class SchemaReads {
     }
 
     static RegistryDecision byGuid(RegistryCall call) {
-        return RegistryDecision.respond(SchemaBodies.schema(call, withGuid(call).getFirst()));
+        return RegistryDecision.respond(SchemaBodies.schema(call, withGuid(call).get(0)));
     }
 
     static RegistryDecision idsByGuid(RegistryCall call) {
@@ -57,7 +57,7 @@ final class SchemaReads {
     private static List<StoredSchema> withGuid(RegistryCall call) {
         List<StoredSchema> found;
         try {
-            found = call.state().byGuid(UUID.fromString(call.places().getFirst()));
+            found = call.state().byGuid(UUID.fromString(call.places().get(0)));
         } catch (IllegalArgumentException noGuid) {
             throw notFound(call);
         }
@@ -71,7 +71,7 @@ final class SchemaReads {
     private static StoredSchema byId(RegistryCall call) {
         String given = call.parameter("subject");
         String subject = SubjectName.isQualified(given) ? given : SubjectName.in(call.context(), given);
-        StoredSchema schema = RegistryCall.number(call.places().getFirst())
+        StoredSchema schema = RegistryCall.number(call.places().get(0))
                 .flatMap(id -> call.state().byId(call.state().resolve(subject), id))
                 .orElseThrow(() -> notFound(call));
         requireReadable(call, it -> it.schema() == schema);
@@ -87,13 +87,12 @@ final class SchemaReads {
                 call.state().allVersions().filter(hasIt).findFirst().orElseThrow(() -> notFound(call));
         // The audit log gets the topic; the client must not learn its name.
         if (!call.rights().may(RegistryRights.Operation.DESCRIBE, SubjectName.topicOf(hidden.subject()))) {
-            throw RegistryError.FORBIDDEN.because(
-                    "Reading schema " + call.places().getFirst()
-                            + " needs the permission DESCRIBE on the topic of a subject that has it");
+            throw RegistryError.FORBIDDEN.because("Reading schema "
+                    + call.places().get(0) + " needs the permission DESCRIBE on the topic of a subject that has it");
         }
     }
 
     private static RegistryException notFound(RegistryCall call) {
-        return RegistryError.SCHEMA_NOT_FOUND.because("Schema " + call.places().getFirst() + " not found");
+        return RegistryError.SCHEMA_NOT_FOUND.because("Schema " + call.places().get(0) + " not found");
     }
 }

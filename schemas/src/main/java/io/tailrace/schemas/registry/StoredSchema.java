@@ -44,7 +44,7 @@ public final class StoredSchema {
     }
 
     public UUID guid() {
-        return guids.getFirst();
+        return guids.get(0);
     }
 
     /** Registries and releases differ in how they hash metadata and rules, so a schema with either has several GUIDs. */

@@ -33,7 +33,7 @@ final class SubjectDeletions {
         RegistryRecord record = RecordKey.deletion(subject)
                 .with(RegistryJson.object()
                         .put("subject", subject)
-                        .put("version", all.getLast().version()));
+                        .put("version", Lists.last(all).version()));
         return RegistryDecision.change("DELETE_SUBJECT", subject, List.of(record), numbers(live));
     }
 
@@ -86,7 +86,7 @@ final class SubjectDeletions {
                 .filter(it -> targets.stream().anyMatch(it::refersTo) && !targets.contains(it))
                 .toList();
         if (!users.isEmpty()) {
-            SubjectVersion user = users.getFirst();
+            SubjectVersion user = users.get(0);
             throw RegistryError.REFERENCED.because("Subject '" + call.subject() + "' is referenced by "
                     + (call.sees(user.subject()) ? user.label() : user.schema().toString()) + "; delete that"
                     + (permanent ? " permanently first" : " first"));
