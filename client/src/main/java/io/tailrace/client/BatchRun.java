@@ -19,6 +19,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -164,37 +165,42 @@ final class BatchRun<K, V> {
     /** @param onEnd receives null when the batch is done, or the failure that ends the processing; always in a later task */
     private void attempt(List<Item> all, History history, Consumer<@Nullable Throwable> onEnd) {
         List<Item> batch = all.stream().filter(item -> !item.ledger().isLost()).toList();
-        List<ConsumerRecord<K, V>> readable = new ArrayList<>(batch.size());
-        for (Item item : batch) {
-            try {
-                ConsumerRecord<K, V> record = records.records().read(item.record());
-                if (record != null) {
-                    readable.add(record);
-                }
-            } catch (RecordDeserializationException unreadable) {
-                List<Item> others =
-                        batch.stream().filter(other -> !other.equals(item)).toList();
-                giveUp(
-                        item,
-                        history.add(plan.onFailure(), unreadable),
-                        unreadable,
-                        andThen(onEnd, () -> attempt(others, history, onEnd)));
-                return;
-            }
-        }
-        Uni<?> call = readable.isEmpty()
-                ? Uni.createFrom().voidItem()
-                : Uni.createFrom().deferred(() -> work.apply(readable).replaceWithVoid());
+        AtomicBoolean isDecoded = new AtomicBoolean();
+        Uni<?> call = records.call(batch.stream().map(Item::record).toList(), readable -> {
+            isDecoded.set(true);
+            return records.within(plan.timeout(), work.apply(readable));
+        });
         records.run(
-                records.within(plan.timeout(), call),
+                call,
                 failure -> user.runOnContext(later -> {
                     if (failure == null) {
                         batch.forEach(BatchRun::acknowledge);
                         onEnd.accept(null);
+                    } else if (!isDecoded.get() && failure instanceof RecordDeserializationException unreadable) {
+                        attemptWithout(unreadable, batch, history, onEnd);
                     } else {
                         failed(batch, history, failure, onEnd);
                     }
                 }));
+    }
+
+    /** Applies the failure rule to the unreadable record, and then tries the rest of the batch. */
+    private void attemptWithout(
+            RecordDeserializationException unreadable,
+            List<Item> batch,
+            History history,
+            Consumer<@Nullable Throwable> onEnd) {
+        Item bad = batch.stream()
+                .filter(item -> item.record().offset() == unreadable.offset()
+                        && item.record().topicPartition().equals(unreadable.topicPartition()))
+                .findFirst()
+                .orElseThrow();
+        List<Item> others = batch.stream().filter(item -> !item.equals(bad)).toList();
+        giveUp(
+                bad,
+                history.add(plan.onFailure(), unreadable),
+                unreadable,
+                andThen(onEnd, () -> attempt(others, history, onEnd)));
     }
 
     private void failed(List<Item> batch, History history, Throwable failure, Consumer<@Nullable Throwable> onEnd) {

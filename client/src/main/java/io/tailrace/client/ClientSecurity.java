@@ -5,6 +5,7 @@ import io.smallrye.mutiny.Uni;
 import io.tailrace.protocol.tls.TlsStores;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.NetClientOptions;
@@ -121,6 +122,16 @@ public final class ClientSecurity {
         if (encryption != null) {
             encryption.apply(options);
         }
+    }
+
+    void encrypt(HttpClientOptions options) {
+        if (encryption != null) {
+            encryption.apply(options);
+        }
+    }
+
+    boolean isEncrypted() {
+        return encryption != null;
     }
 
     @Override

@@ -3,15 +3,16 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.RawRecords.Origin;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -20,8 +21,11 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.RecordDeserializationException.DeserializationExceptionOrigin;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads committed records. Each stream fetches as fast as its subscriber requests items, and buffers at most one response per
@@ -33,14 +37,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Consumer<K, V> {
 
+    private static final Logger log = LoggerFactory.getLogger(Consumer.class);
+
     private static final int TRANSACTED = 256;
+    private static final long DECODER_PAUSE_MS = 1_000;
 
     private final Vertx vertx;
     private final Bridge bridge;
     private final Brokers brokers;
     private final Lifecycle lifecycle;
     private final ClientOptions options;
-    private final TypedRecords<K, V> records;
+    private final RecordDecoder<K, V> records;
 
     Consumer(
             Vertx vertx,
@@ -48,7 +55,7 @@ public final class Consumer<K, V> {
             Brokers brokers,
             Lifecycle lifecycle,
             ClientOptions options,
-            TypedRecords<K, V> records) {
+            RecordDecoder<K, V> records) {
         this.vertx = vertx;
         this.bridge = bridge;
         this.brokers = brokers;
@@ -66,6 +73,61 @@ public final class Consumer<K, V> {
      */
     public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> onSkip) {
         return new Consumer<>(vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip));
+    }
+
+    /**
+     * Returns a consumer whose values come from an asynchronous decoder, such as one that fetches schemas from a registry.
+     *
+     * <pre>{@code
+     * Consumer<String, Order> orders = client.consumer(strings(), new ByteArrayDeserializer())
+     *         .decodeValues(registry.values(AvroRecords.reader(Order.class)));
+     * }</pre>
+     *
+     * <p>If the decoder fails with a {@link org.apache.kafka.common.errors.RetriableException}, the consumer logs that and calls it again,
+     * without a time limit. Any other failure makes the record unreadable, as a failure of a deserializer does.
+     *
+     * @param decoder is not called for null values, and must not block
+     */
+    public <W> Consumer<K, W> decodeValues(Function<? super ConsumerRecord<K, V>, ? extends Uni<W>> decoder) {
+        return decoding(DeserializationExceptionOrigin.VALUE, record -> {
+            Uni<W> value = record.value() == null ? Uni.createFrom().nullItem() : decoder.apply(record);
+            return value.map(decoded -> AsyncRecords.with(record, record.key(), decoded));
+        });
+    }
+
+    /** Like {@link #decodeValues}, for keys. */
+    public <L> Consumer<L, V> decodeKeys(Function<? super ConsumerRecord<K, V>, ? extends Uni<L>> decoder) {
+        return decoding(DeserializationExceptionOrigin.KEY, record -> {
+            Uni<L> key = record.key() == null ? Uni.createFrom().nullItem() : decoder.apply(record);
+            return key.map(decoded -> AsyncRecords.with(record, decoded, record.value()));
+        });
+    }
+
+    private <L, W> Consumer<L, W> decoding(
+            DeserializationExceptionOrigin part, Function<ConsumerRecord<K, V>, Uni<ConsumerRecord<L, W>>> step) {
+        return new Consumer<>(
+                vertx, bridge, brokers, lifecycle, options, new AsyncRecords<>(bridge, records, part, step));
+    }
+
+    /** Decodes a record of a stream, and waits while the decoder's service is down. The item is null if the record is skipped. */
+    private Uni<ConsumerRecord<K, V>> decode(Context caller, RawRecord record) {
+        AtomicBoolean isLogged = new AtomicBoolean();
+        return records.decode(record)
+                .onFailure(AsyncRecords.UnavailableException.class)
+                .recoverWithUni(outage -> {
+                    if (!isLogged.getAndSet(true)) {
+                        log.warn(
+                                "offset {} of {} waits for its decoder: {}",
+                                record.offset(),
+                                record.topicPartition(),
+                                outage.getMessage());
+                    }
+                    return bridge.uni(caller, () -> lifecycle.pause(DECODER_PAUSE_MS))
+                            .chain(() -> Uni.createFrom().failure(outage));
+                })
+                .onFailure(AsyncRecords.UnavailableException.class)
+                .retry()
+                .indefinitely();
     }
 
     /** All partitions of the topic, each in order; those too that are added while it reads. */
@@ -132,15 +194,27 @@ public final class Consumer<K, V> {
                         reader.cancel();
                         lifecycle.ended(reader);
                     }));
-            return new OneByOne<>(portions.map(portion -> LazyIterators.concat(
-                    portion,
-                    some -> LazyIterators.map(
-                            some.all(),
-                            record -> steering == null
-                                            || steering.wants(some.origin().partition())
-                                    ? records.read(some.origin(), record)
-                                    : null))));
+            return records instanceof TypedRecords<K, V> typed
+                    ? wanted(portions, steering, typed::read)
+                    : wanted(portions, steering, RawRecord::copy)
+                            .onItem()
+                            .transformToUniAndConcatenate(record -> decode(caller, record));
         });
+    }
+
+    /** Emits the records that no seek has made stale. The reader returns null to skip one. */
+    private static <T> Multi<T> wanted(
+            Multi<List<RawRecords>> portions,
+            @Nullable Steering steering,
+            BiFunction<Origin, Record, @Nullable T> reader) {
+        return new OneByOne<>(portions.map(portion -> LazyIterators.concat(
+                portion,
+                some -> LazyIterators.map(
+                        some.all(),
+                        record ->
+                                steering == null || steering.wants(some.origin().partition())
+                                        ? reader.apply(some.origin(), record)
+                                        : null))));
     }
 
     private Reader reader(Fetcher.Owner owner) {
@@ -165,7 +239,7 @@ public final class Consumer<K, V> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
             GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, membership);
-            return new OneByOne<>(portions(
+            Multi<List<GroupMember.Delivered>> portions = portions(
                             caller,
                             () -> lifecycle.open(member, caller).map(open -> begun(() -> begin(member, membership))),
                             member::next)
@@ -174,17 +248,32 @@ public final class Consumer<K, V> {
                         end(membership);
                         reader.cancel();
                         return member.leave().onComplete(left -> lifecycle.ended(member));
-                    }))
-                    .map(portion -> deliveries(member, portion)));
+                    }));
+            if (records instanceof TypedRecords<K, V> typed) {
+                return owned(
+                        portions,
+                        (some, raw) -> delivery(
+                                member,
+                                some.ledger(),
+                                raw.offset(),
+                                typed.read(some.records().origin(), raw)));
+            }
+            return owned(portions, (some, raw) -> decode(
+                                    caller, RawRecord.copy(some.records().origin(), raw))
+                            .map(record -> delivery(member, some.ledger(), raw.offset(), record)))
+                    .onItem()
+                    .transformToUniAndConcatenate(delivery -> delivery);
         });
     }
 
-    /** With null for what is skipped, or not this member's any more. */
-    private Iterator<@Nullable Delivery<K, V>> deliveries(GroupMember member, List<GroupMember.Delivered> portion) {
-        return LazyIterators.concat(
+    /** Emits the records whose partitions the member still owns. The reader returns null to skip one. */
+    private static <T> Multi<T> owned(
+            Multi<List<GroupMember.Delivered>> portions,
+            BiFunction<GroupMember.Delivered, Record, @Nullable T> reader) {
+        return new OneByOne<>(portions.map(portion -> LazyIterators.concat(
                 portion,
                 some -> LazyIterators.map(
-                        some.records().all(), record -> some.ledger().begin() ? delivery(member, some, record) : null));
+                        some.records().all(), record -> some.ledger().begin() ? reader.apply(some, record) : null))));
     }
 
     /**
@@ -205,17 +294,23 @@ public final class Consumer<K, V> {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             SharingMember member = new SharingMember(vertx, brokers, group, List.of(topics));
-            return new OneByOne<>(portions(
+            Multi<List<SharingSession.Held>> portions = portions(
                             caller, () -> lifecycle.open(member, caller).map(open -> begun(member::join)), member::next)
                     .onTermination()
-                    .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))))
-                    .map(portion -> LazyIterators.map(portion, this::shared)));
+                    .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))));
+            if (records instanceof TypedRecords<K, V> typed) {
+                return new OneByOne<>(portions.map(
+                        portion -> LazyIterators.map(portion, held -> shared(held, typed.read(held.record())))));
+            }
+            return new OneByOne<SharingSession.Held>(portions.map(List::iterator))
+                    .onItem()
+                    .transformToUniAndConcatenate(
+                            held -> decode(caller, held.record()).map(record -> shared(held, record)));
         });
     }
 
     /** @return null if the record is skipped */
-    private @Nullable SharedRecord<K, V> shared(SharingSession.Held held) {
-        ConsumerRecord<K, V> record = records.read(held.record());
+    private @Nullable SharedRecord<K, V> shared(SharingSession.Held held, @Nullable ConsumerRecord<K, V> record) {
         if (record == null) {
             bridge.own().runOnContext(go -> held.say(SharingSession.REJECT, Promise.promise()));
             return null;
@@ -319,13 +414,13 @@ public final class Consumer<K, V> {
     }
 
     /** @return null if the record is skipped */
-    private @Nullable Delivery<K, V> delivery(GroupMember member, GroupMember.Delivered some, Record raw) {
-        ConsumerRecord<K, V> record = records.read(some.records().origin(), raw);
+    private @Nullable Delivery<K, V> delivery(
+            GroupMember member, AckLedger ledger, long offset, @Nullable ConsumerRecord<K, V> record) {
         if (record == null) {
-            some.ledger().acknowledged(raw.offset());
+            ledger.acknowledged(offset);
             return null;
         }
-        return new Delivery<>(record, member, some.ledger());
+        return new Delivery<>(record, member, ledger);
     }
 
     /** Asks for the next portion when the last one has been taken. */

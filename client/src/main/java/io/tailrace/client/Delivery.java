@@ -78,6 +78,14 @@ public final class Delivery<K, V> {
     }
 
     /**
+     * Delivers this record's partition again, from its first unacknowledged record, as is needed after an aborted transaction. Earlier deliveries
+     * of the partition can no longer be acknowledged, and rewinding them has no effect.
+     */
+    public void rewind() {
+        member.rewind(topicPartition(), ledger);
+    }
+
+    /**
      * As {@link #acknowledge}, and commits at once instead of within a second: up to the first record that is not acknowledged, so that this one is held back by an open one before it.
      *
      * @return completes when the group knows. Fails with {@link CommitFailedException} if the partition went to another member meanwhile, or the stream has ended: the record comes again

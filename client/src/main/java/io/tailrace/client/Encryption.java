@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.net.ClientOptionsBase;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.NetClientOptions;
@@ -34,6 +36,15 @@ record Encryption(
 
     void apply(NetClientOptions net) {
         net.setSsl(true).setHostnameVerificationAlgorithm(hostNames);
+        applyCertificates(net);
+    }
+
+    void apply(HttpClientOptions http) {
+        http.setVerifyHost(!hostNames.isEmpty());
+        applyCertificates(http);
+    }
+
+    private void applyCertificates(ClientOptionsBase net) {
         if (keys != null) {
             net.setKeyCertOptions(keys);
         }
@@ -48,7 +59,7 @@ record Encryption(
     /** Apart, so that it is loaded with Vert.x 5 only. */
     private static final class Rest {
 
-        static void apply(ClientSSLOptions from, NetClientOptions to) {
+        static void apply(ClientSSLOptions from, ClientOptionsBase to) {
             to.setTrustAll(from.isTrustAll())
                     .setUseAlpn(from.isUseAlpn())
                     .setEnabledSecureTransportProtocols(from.getEnabledSecureTransportProtocols())

@@ -460,12 +460,23 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     /** From any thread. Delivers the records from where the group has committed, as it does for a partition that is new to this member. */
     void readAgain(TopicPartition partition, AckLedger ledger) {
+        ifCurrent(partition, ledger, () -> {
+            reader.remove(List.of(partition));
+            drop(List.of(partition));
+            move();
+        });
+    }
+
+    /** From any thread. Delivers the records again from the first unacknowledged one. */
+    void rewind(TopicPartition partition, AckLedger ledger) {
+        ifCurrent(partition, ledger, () -> seek(partition, ledger.position()));
+    }
+
+    private void ifCurrent(TopicPartition partition, AckLedger ledger, Runnable task) {
         bridge.own().runOnContext(here -> {
             Owned mine = owned.get(partition);
             if (mine != null && mine.ledger().equals(ledger)) {
-                reader.remove(List.of(partition));
-                drop(List.of(partition));
-                move();
+                task.run();
             }
         });
     }

@@ -8,12 +8,11 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.util.Base64;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.jspecify.annotations.Nullable;
@@ -59,15 +58,11 @@ final class IssuedTokens implements Tokens {
     }
 
     private Future<String> ask(VertxInside vertx) {
-        HttpClient http = vertx.newHttpClient();
+        HttpClient http = vertx.newHttpClient(new HttpClientOptions());
         String form = "grant_type=client_credentials" + (scope.isEmpty() ? "" : "&scope=" + encoded(scope));
-        String who = encoded(client) + ":" + encoded(secret);
-        return http.request(new RequestOptions()
-                        .setMethod(HttpMethod.POST)
-                        .setAbsoluteURI(issuer.toString())
+        return http.request(HttpRequests.to(HttpMethod.POST, issuer)
                         .setTimeout(TIMEOUT_MS)
-                        .putHeader(
-                                "Authorization", "Basic " + Base64.getEncoder().encodeToString(who.getBytes(UTF_8)))
+                        .putHeader("Authorization", HttpRequests.basic(encoded(client), encoded(secret)))
                         .putHeader("Content-Type", "application/x-www-form-urlencoded")
                         .putHeader("Accept", "application/json"))
                 .compose(request -> request.send(Buffer.buffer(form)))

@@ -29,8 +29,28 @@ public final class KafkaProperties {
 
     private static final Logger log = LoggerFactory.getLogger(KafkaProperties.class);
 
-    /** Settings of which a program would miss the effect. */
-    private static final List<String> WITHOUT_EFFECT = List.of("partitioner.class", "interceptor.classes");
+    /** Settings whose effect a program would miss, each with the values that describe what this client does anyway. */
+    private static final Map<String, List<String>> WITHOUT_EFFECT = Map.of(
+            "partitioner.class",
+            List.of(),
+            "interceptor.classes",
+            List.of(),
+            "isolation.level",
+            List.of("read_committed"),
+            "session.timeout.ms",
+            List.of(),
+            "max.poll.interval.ms",
+            List.of(),
+            "heartbeat.interval.ms",
+            List.of(),
+            "partition.assignment.strategy",
+            List.of(),
+            "acks",
+            List.of("all", "-1"),
+            "enable.idempotence",
+            List.of("true"),
+            "enable.auto.commit",
+            List.of("false"));
 
     private final Map<String, Object> all;
 
@@ -41,9 +61,7 @@ public final class KafkaProperties {
 
     /** @throws IllegalArgumentException if one of them cannot be read; says which */
     public ClientOptions options() {
-        WITHOUT_EFFECT.stream()
-                .filter(name -> !text(name, "").isEmpty())
-                .forEach(name -> log.warn("{}={} has no effect in this client", name, all.get(name)));
+        withoutEffect().forEach(name -> log.warn("{}={} has no effect in this client", name, all.get(name)));
         ClientOptions options = ClientOptions.of(text("bootstrap.servers", "localhost:9092"))
                 .withClientId(text("client.id", "tailrace"))
                 .withCompression(read(
@@ -54,6 +72,17 @@ public final class KafkaProperties {
                 .withMaxBatchBytes(read("batch.size", options.maxBatchBytes(), Integer::valueOf))
                 .withMaxPendingBytes(read("buffer.memory", options.maxPendingBytes(), Long::valueOf))
                 .withMaxFetchBytes(read("fetch.max.bytes", options.maxFetchBytes(), Integer::valueOf));
+    }
+
+    List<String> withoutEffect() {
+        return WITHOUT_EFFECT.entrySet().stream()
+                .filter(setting -> {
+                    String value = text(setting.getKey(), "").toLowerCase(Locale.ROOT);
+                    return !value.isEmpty() && !setting.getValue().contains(value);
+                })
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
     }
 
     /** Where a stream begins without a commit: {@code auto.offset.reset}, the end unless said, as with Kafka's clients. */

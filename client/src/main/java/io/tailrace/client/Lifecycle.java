@@ -95,6 +95,13 @@ final class Lifecycle {
         return recordsRefused;
     }
 
+    /** Completes after the time. Fails instead if the client is closing. */
+    Future<Void> pause(long ms) {
+        return streamsRefused != null
+                ? Future.failedFuture(streamsRefused)
+                : Future.future(over -> vertx.setTimer(ms, due -> over.complete()));
+    }
+
     List<Reading> reading() {
         return streams.stream().flatMap(stream -> stream.reading().stream()).toList();
     }

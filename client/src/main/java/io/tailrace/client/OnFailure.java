@@ -48,7 +48,8 @@ public final class OnFailure {
 
         /** Counts the failure, and returns the step that follows it. */
         Step add(OnFailure rules, Throwable failure) {
-            OnFailure rule = rules.ruleFor(failure);
+            OnFailure rule =
+                    failure instanceof AsyncRecords.UnavailableException ? AWAIT_DECODER : rules.ruleFor(failure);
             return failure instanceof RecordDeserializationException
                     ? rule.after(1, false)
                     : rule.after(counts.merge(rule, 1, Integer::sum), true);
@@ -66,6 +67,9 @@ public final class OnFailure {
 
     /** The rule of a program that has chosen none. */
     static final OnFailure DEFAULT = stop();
+
+    /** An outage of a decoder's service must not turn good records into dead letters, whatever the program's rule is. */
+    private static final OnFailure AWAIT_DECODER = retryForever(Duration.ofMillis(100), Duration.ofSeconds(5));
 
     private final List<Step> steps;
     private final List<Case> cases;

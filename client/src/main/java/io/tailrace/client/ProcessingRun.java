@@ -135,7 +135,8 @@ final class ProcessingRun<K, V> {
     /** @param history null before the first failure */
     private void attempt(Job<Object, Item> job, OnFailure.@Nullable History history) {
         RawRecord record = job.item().record();
-        records.run(record, records.within(plan.timeout(), records.call(record, work)), failure -> {
+        Uni<?> call = records.call(record, decoded -> records.within(plan.timeout(), work.apply(decoded)));
+        records.run(record, call, failure -> {
             if (failure == null) {
                 done(job);
             } else {

@@ -21,32 +21,22 @@ import org.jspecify.annotations.Nullable;
 
 /** The parts that all kinds of {@link Processing} share: calls of the user's work, and failure rules. It runs only on the user's context. */
 record RecordWork<K, V>(
-        Bridge bridge, Context user, TypedRecords<K, V> records, Writer deadLetters, FailureLog failures) {
+        Bridge bridge, Context user, RecordDecoder<K, V> records, Writer deadLetters, FailureLog failures) {
 
     /** Deserializes the record when subscribed, and calls the work unless the record is skipped. */
     Uni<?> call(RawRecord raw, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
-        return Uni.createFrom().deferred(() -> {
-            ConsumerRecord<K, V> record = records.read(raw);
-            return record == null
-                    ? Uni.createFrom().voidItem()
-                    : work.apply(record).replaceWithVoid();
-        });
+        return records.decode(raw)
+                .chain(record -> record == null
+                        ? Uni.createFrom().voidItem()
+                        : work.apply(record).replaceWithVoid());
     }
 
     /** Like {@link #call(RawRecord, Function)}, for a batch. */
     Uni<?> call(List<RawRecord> batch, Function<? super List<ConsumerRecord<K, V>>, ? extends Uni<?>> work) {
-        return Uni.createFrom().deferred(() -> {
-            List<ConsumerRecord<K, V>> readable = new ArrayList<>(batch.size());
-            for (RawRecord raw : batch) {
-                ConsumerRecord<K, V> record = records.read(raw);
-                if (record != null) {
-                    readable.add(record);
-                }
-            }
-            return readable.isEmpty()
-                    ? Uni.createFrom().voidItem()
-                    : work.apply(readable).replaceWithVoid();
-        });
+        return records.decodeAll(batch)
+                .chain(readable -> readable.isEmpty()
+                        ? Uni.createFrom().voidItem()
+                        : work.apply(readable).replaceWithVoid());
     }
 
     /** Returns work that is cancelled and fails if it takes longer than the timeout. */

@@ -2,11 +2,14 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -33,17 +36,21 @@ public final class TailraceClient {
     private final Brokers brokers;
     private final Lifecycle lifecycle;
     private final Vertx vertx;
+    private final VertxInside inside;
+    private final Map<String, Gateway> gateways = new ConcurrentHashMap<>();
     private final Runnable unhook;
 
     private TailraceClient(Vertx vertx, ClientOptions options) {
         this.vertx = vertx;
-        VertxInside inside = VertxInside.of(vertx);
+        this.inside = VertxInside.of(vertx);
         this.bridge = new Bridge(inside);
         this.options = options;
         this.brokers = new Brokers(vertx, inside, options);
         this.lifecycle = new Lifecycle(vertx, brokers);
-        this.unhook = inside.beforeClose(done ->
-                bridge.own().runOnContext(go -> lifecycle.closeWithVertx().onComplete(closed -> done.run())));
+        this.unhook = inside.beforeClose(done -> bridge.own().runOnContext(go -> lifecycle
+                .closeWithVertx()
+                .eventually(() -> closeGateways())
+                .onComplete(closed -> done.run())));
     }
 
     /** Connects when there is something to ask. */
@@ -69,6 +76,18 @@ public final class TailraceClient {
 
     public <K, V> Consumer<K, V> consumer(Deserializer<K> keys, Deserializer<V> values) {
         return new Consumer<>(vertx, bridge, brokers, lifecycle, options, new TypedRecords<>(keys, values, null));
+    }
+
+    /**
+     * Returns a reader for the newest record of a key. Its requests carry this client's login, as HTTP Basic or as a bearer token, and use its certificates.
+     *
+     * @param urls the HTTP ports of one or more nodes, separated by commas, such as {@code http://localhost:8080}
+     * @throws IllegalArgumentException if a URL is malformed, or is not {@code https} although this client has a login and uses TLS
+     */
+    public <K, V> CurrentValues<K, V> currentValues(String urls, Serializer<K> keys, Deserializer<V> values) {
+        Gateway gateway = gateways.computeIfAbsent(
+                urls, added -> new Gateway(urls, inside, bridge.own(), brokers, options.security()));
+        return new CurrentValues<>(bridge, gateway, keys, values);
     }
 
     /**
@@ -121,6 +140,11 @@ public final class TailraceClient {
      * @param atMost in all. A quarter of it, at most five seconds, is kept for members to leave
      */
     public Uni<Void> close(Duration atMost) {
-        return bridge.uni(() -> lifecycle.close(atMost).onComplete(closed -> unhook.run()));
+        return bridge.uni(
+                () -> lifecycle.close(atMost).eventually(() -> closeGateways()).onComplete(closed -> unhook.run()));
+    }
+
+    private Future<?> closeGateways() {
+        return Future.join(gateways.values().stream().map(Gateway::close).toList());
     }
 }

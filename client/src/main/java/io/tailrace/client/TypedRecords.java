@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.smallrye.mutiny.Uni;
 import io.tailrace.client.RawRecords.Origin;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -20,18 +23,39 @@ import org.jspecify.annotations.Nullable;
  * @param onSkip receives the failures of skipped records; null to fail
  */
 record TypedRecords<K, V>(
-        Deserializer<K> keys, Deserializer<V> values, @Nullable Consumer<? super KafkaException> onSkip) {
+        Deserializer<K> keys, Deserializer<V> values, @Nullable Consumer<? super KafkaException> onSkip)
+        implements RecordDecoder<K, V> {
 
-    TypedRecords<K, V> skipping(Consumer<? super KafkaException> all) {
+    @Override
+    public RecordDecoder<K, V> skipping(Consumer<? super KafkaException> all) {
         return new TypedRecords<>(keys, values, all);
     }
 
-    /** Whether to go past what cannot be read. */
-    boolean skips(KafkaException unreadable) {
+    @Override
+    public boolean skips(KafkaException unreadable) {
         if (onSkip != null) {
             onSkip.accept(unreadable);
         }
         return onSkip != null;
+    }
+
+    @Override
+    public Uni<ConsumerRecord<K, V>> decode(RawRecord record) {
+        return Uni.createFrom().item(() -> read(record));
+    }
+
+    @Override
+    public Uni<List<ConsumerRecord<K, V>>> decodeAll(List<RawRecord> records) {
+        return Uni.createFrom().item(() -> {
+            List<ConsumerRecord<K, V>> readable = new ArrayList<>(records.size());
+            for (RawRecord raw : records) {
+                ConsumerRecord<K, V> record = read(raw);
+                if (record != null) {
+                    readable.add(record);
+                }
+            }
+            return readable;
+        });
     }
 
     /**
@@ -84,27 +108,34 @@ record TypedRecords<K, V>(
                     headers,
                     origin.leaderEpoch());
         } catch (RuntimeException failure) {
-            RecordDeserializationException unreadable = new RecordDeserializationException(
-                    failing,
-                    origin.partition(),
-                    offset,
-                    timestamp,
-                    origin.timestampType(),
-                    whole(keyBytes, keySize),
-                    whole(valueBytes, valueSize),
-                    headers,
-                    "the %s at offset %d of %s cannot be deserialized: %s"
-                            .formatted(
-                                    failing == DeserializationExceptionOrigin.KEY ? "key" : "value",
-                                    offset,
-                                    origin.partition(),
-                                    failure.getMessage()),
-                    failure);
+            RawRecord raw = new RawRecord(
+                    origin, offset, timestamp, headers, whole(keyBytes, keySize), whole(valueBytes, valueSize));
+            RecordDeserializationException unreadable = unreadable(raw, failing, failure);
             if (skips(unreadable)) {
                 return null;
             }
             throw unreadable;
         }
+    }
+
+    static RecordDeserializationException unreadable(
+            RawRecord record, DeserializationExceptionOrigin part, Throwable cause) {
+        return new RecordDeserializationException(
+                part,
+                record.topicPartition(),
+                record.offset(),
+                record.timestamp(),
+                record.origin().timestampType(),
+                record.key(),
+                record.value(),
+                record.headers(),
+                "the %s at offset %d of %s cannot be deserialized: %s"
+                        .formatted(
+                                part == DeserializationExceptionOrigin.KEY ? "key" : "value",
+                                record.offset(),
+                                record.topicPartition(),
+                                cause.getMessage()),
+                cause);
     }
 
     private static int size(@Nullable ByteBuffer bytes) {

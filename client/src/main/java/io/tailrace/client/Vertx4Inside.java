@@ -8,6 +8,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.metrics.ClientMetrics;
@@ -142,8 +143,14 @@ final class Vertx4Inside implements VertxInside {
     }
 
     @Override
-    public HttpClient newHttpClient() {
-        return (HttpClient) Objects.requireNonNull(get("createHttpClient"));
+    public HttpClient newHttpClient(HttpClientOptions options) {
+        try {
+            return (HttpClient) Vertx.class
+                    .getMethod("createHttpClient", HttpClientOptions.class)
+                    .invoke(vertx, options);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot create an HTTP client", e);
+        }
     }
 
     @Override

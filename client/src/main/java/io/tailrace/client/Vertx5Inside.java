@@ -9,6 +9,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.internal.CloseFuture;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
@@ -78,8 +79,8 @@ final class Vertx5Inside implements VertxInside {
     }
 
     @Override
-    public HttpClient newHttpClient() {
-        return vertx.createHttpClient();
+    public HttpClient newHttpClient(HttpClientOptions options) {
+        return vertx.createHttpClient(options);
     }
 
     @Override

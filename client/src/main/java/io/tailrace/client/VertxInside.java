@@ -6,6 +6,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.tracing.VertxTracer;
@@ -52,7 +53,7 @@ interface VertxInside {
     /** Gives the handler what comes. The bytes are there until it returns. */
     void read(NetSocket socket, Consumer<ByteBuf> handler);
 
-    HttpClient newHttpClient();
+    HttpClient newHttpClient(HttpClientOptions options);
 
     /** Null if metrics are off. */
     @Nullable

@@ -6,13 +6,17 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Isolated("changes the JVM's proxy")
 class IssuedTokensTest {
 
     private final Vertx vertx = Vertx.vertx();
@@ -53,5 +57,25 @@ class IssuedTokensTest {
 
     private String next(IssuedTokens tokens) {
         return tokens.next(VertxInside.of(vertx), vertx.getOrCreateContext()).await();
+    }
+
+    @Test
+    void followsTheProxyOfTheJvm() {
+        HttpServer proxy = vertx.createHttpServer()
+                .requestHandler(request -> request.response().end("{\"access_token\":\"for " + request.uri() + "\"}"))
+                .listen(0, "127.0.0.1")
+                .await();
+        HttpServer service = vertx.createHttpServer()
+                .requestHandler(request -> request.response().end("{\"access_token\":\"direct\"}"))
+                .listen(0, "127.0.0.1")
+                .await();
+        URI issuer = URI.create("http://127.0.0.1:" + service.actualPort() + "/token");
+        ProxySelector before = ProxySelector.getDefault();
+        ProxySelector.setDefault(ProxySelector.of(new InetSocketAddress("127.0.0.1", proxy.actualPort())));
+        try {
+            assertThat(next(new IssuedTokens(issuer, "client", "secret", ""))).isEqualTo("for " + issuer);
+        } finally {
+            ProxySelector.setDefault(before);
+        }
     }
 }

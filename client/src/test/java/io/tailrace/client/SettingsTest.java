@@ -43,4 +43,23 @@ final class SettingsTest {
         assertThatThrownBy(() -> options.withDeliveryTimeout(Duration.ofSeconds(-1)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
+
+    @Test
+    void reportsKafkaPropertiesThatHaveNoEffect() {
+        assertThat(new KafkaProperties(Map.of(
+                                "isolation.level",
+                                "read_uncommitted",
+                                "session.timeout.ms",
+                                10_000,
+                                "max.poll.interval.ms",
+                                "1",
+                                "acks",
+                                "1"))
+                        .withoutEffect())
+                .containsExactly("acks", "isolation.level", "max.poll.interval.ms", "session.timeout.ms");
+        assertThat(new KafkaProperties(
+                                Map.of("isolation.level", "READ_COMMITTED", "acks", -1, "enable.auto.commit", false))
+                        .withoutEffect())
+                .isEmpty();
+    }
 }

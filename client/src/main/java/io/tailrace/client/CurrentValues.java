@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.smallrye.mutiny.Uni;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URLEncoder;
+import java.util.Base64;
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the newest record of a key from the key index of a Tailrace node. Kafka's protocol has no such request, so it uses the HTTP port.
+ * Thread-safe, if the serializer and the deserializer are.
+ *
+ * <pre>{@code
+ * CurrentValues<String, String> values = client.currentValues("http://localhost:8080", strings(), strings());
+ * Uni<ConsumerRecord<String, String>> newest = values.get("orders", "mira");
+ * }</pre>
+ */
+public final class CurrentValues<K, V> {
+
+    private final Bridge bridge;
+    private final Gateway gateway;
+    private final Serializer<K> keys;
+    private final Deserializer<V> values;
+
+    CurrentValues(Bridge bridge, Gateway gateway, Serializer<K> keys, Deserializer<V> values) {
+        this.bridge = bridge;
+        this.gateway = gateway;
+        this.keys = keys;
+        this.values = values;
+    }
+
+    /**
+     * Returns the newest committed record of the key. If several partitions have the key, the latest timestamp wins.
+     *
+     * <p>The first read of a topic waits while the node builds its index. Unavailable nodes and partitions are retried until {@link
+     * ClientOptions#deliveryTimeout}; the result is never based on a part of the topic.
+     *
+     * @return null if the topic has no record with this key, and a record with a null value if the key was deleted. Its timestamp type is
+     *     always {@code CREATE_TIME}. Fails with an {@link org.apache.kafka.common.errors.UnknownTopicOrPartitionException} if the topic does
+     *     not exist
+     */
+    public Uni<ConsumerRecord<K, V>> get(String topic, K key) {
+        return Uni.createFrom().deferred(() -> {
+            byte[] keyBytes = keys.serialize(topic, new RecordHeaders(), key);
+            if (keyBytes == null) {
+                throw new IllegalArgumentException("the key must not be null");
+            }
+            String path = "/v1/topics/" + URLEncoder.encode(topic, UTF_8) + "/value?keyBase64="
+                    + URLEncoder.encode(Base64.getEncoder().encodeToString(keyBytes), UTF_8);
+            return bridge.uni(() -> gateway.get(path))
+                    .map(body -> body.getJsonObject("record"))
+                    .onItem()
+                    .ifNotNull()
+                    .transform(record -> read(topic, key, keyBytes.length, record));
+        });
+    }
+
+    private ConsumerRecord<K, V> read(String topic, K key, int keySize, JsonObject record) {
+        Headers headers = new RecordHeaders();
+        for (Object each : record.getJsonArray("headers", new JsonArray())) {
+            JsonArray header = (JsonArray) each;
+            headers.add(header.getString(0), bytes(header.getValue(1)));
+        }
+        byte[] value = bytes(record.getValue("value"));
+        return new ConsumerRecord<>(
+                topic,
+                record.getInteger("partition"),
+                record.getLong("offset"),
+                record.getLong("timestamp"),
+                TimestampType.CREATE_TIME,
+                keySize,
+                value == null ? ConsumerRecord.NULL_SIZE : value.length,
+                key,
+                value == null ? null : values.deserialize(topic, headers, value),
+                headers,
+                Optional.empty());
+    }
+
+    /** The gateway sends UTF-8 as a string, and other bytes as Base64 in an object. */
+    private static byte @Nullable [] bytes(@Nullable Object field) {
+        if (field instanceof JsonObject binary) {
+            return Base64.getDecoder().decode(binary.getString("base64"));
+        }
+        return field == null ? null : field.toString().getBytes(UTF_8);
+    }
+}
