@@ -30,4 +30,9 @@ public final class RegistryErrorException extends RuntimeException {
     public boolean isRetriable() {
         return List.of(0, 408, 429, 500, 502, 503, 504).contains(status);
     }
+
+    /** Returns true if the registry lacks a subject, version or schema. A plain 404 comes from a wrong URL. */
+    boolean isUnknownSchema() {
+        return errorCode > 40400 && errorCode < 40500;
+    }
 }

@@ -23,7 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
@@ -122,6 +124,31 @@ public final class SchemaRegistryClient {
     /** Like {@link #value}, for the key. */
     public Uni<SchemaPayload> key(ConsumerRecord<byte[], ?> record) {
         return payload(record.headers().lastHeader(SchemaFrame.KEY_HEADER), record.key());
+    }
+
+    /**
+     * Returns a decoder for {@code Consumer.decodeValues}, such as {@code registry.values(SchemaPayload::json)}. {@link AvroRecords} and {@link
+     * ProtobufRecords} have readers for generated classes.
+     *
+     * <p>A record is unreadable if it names no schema or an unknown one, or if the reader throws. Any other failure of the registry, also a
+     * rejected login, is a {@link NetworkException}, so that the consumer waits and no good record becomes a dead letter.
+     */
+    public <T> Function<ConsumerRecord<?, byte[]>, Uni<T>> values(Function<SchemaPayload, T> reader) {
+        return record -> decoded(value(record), reader);
+    }
+
+    /** Like {@link #values}, for {@code Consumer.decodeKeys}. */
+    public <T> Function<ConsumerRecord<byte[], ?>, Uni<T>> keys(Function<SchemaPayload, T> reader) {
+        return record -> decoded(key(record), reader);
+    }
+
+    private static <T> Uni<T> decoded(Uni<SchemaPayload> payload, Function<SchemaPayload, T> reader) {
+        return payload.onFailure(failure -> failure instanceof RegistryErrorException error && !error.isUnknownSchema())
+                .transform(failure ->
+                        new NetworkException("the schema registry is not available: " + failure.getMessage(), failure))
+                .onItem()
+                .ifNotNull()
+                .transform(reader);
     }
 
     private Uni<SchemaPayload> payload(@Nullable Header header, byte @Nullable [] data) {
