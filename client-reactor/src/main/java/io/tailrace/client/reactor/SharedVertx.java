@@ -5,15 +5,30 @@ import io.tailrace.client.ClientOptions;
 import io.tailrace.client.TailraceClient;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import org.jspecify.annotations.Nullable;
 
 /** For programs that have no Vert.x: begins with the first client, and keeps no program from ending. */
 final class SharedVertx {
 
-    private static final Vertx VERTX = Vertx.vertx(new VertxOptions().setUseDaemonThread(true));
+    private static @Nullable Vertx vertx;
 
     private SharedVertx() {}
 
     static TailraceClient client(ClientOptions options) {
-        return TailraceClient.create(VERTX, options);
+        return TailraceClient.create(vertx(), options);
+    }
+
+    private static synchronized Vertx vertx() {
+        if (vertx == null) {
+            try {
+                vertx = Vertx.vertx(new VertxOptions().setUseDaemonThread(true));
+            } catch (LinkageError mismatch) {
+                throw new IllegalStateException(
+                        "Vert.x cannot start with this application's libraries: " + mismatch
+                                + ". Vert.x 5 needs Netty 4.2. With Netty 4.1, as in Spring Boot 3, add the dependency io.vertx:vertx-core:4.5.27",
+                        mismatch);
+            }
+        }
+        return vertx;
     }
 }
