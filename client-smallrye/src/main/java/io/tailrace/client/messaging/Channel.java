@@ -8,17 +8,12 @@ import java.util.Map;
 import org.eclipse.microprofile.config.Config;
 import org.eclipse.microprofile.config.ConfigProvider;
 
-/** What the settings of a channel say, in the words of SmallRye's connector for Kafka. */
+/** The settings of a channel, with the names of SmallRye's Kafka connector. */
 final class Channel {
 
-    /** What SmallRye's connector does with them is not done here: better no start than another meaning. */
-    private static final List<String> UNKNOWN = List.of(
-            "assign-seek",
-            "checkpoint.state-store",
-            "consumer-rebalance-listener.name",
-            "key-deserialization-failure-handler",
-            "transactional.id",
-            "value-deserialization-failure-handler");
+    /** A channel with one of these settings does not start, because it would behave differently than with SmallRye's connector. */
+    private static final List<String> UNSUPPORTED =
+            List.of("assign-seek", "checkpoint.state-store", "consumer-rebalance-listener.name");
 
     private static final String ALL_CHANNELS = "kafka.";
 
@@ -30,7 +25,7 @@ final class Channel {
     Channel(Config config) {
         this.config = config;
         this.name = text("channel-name", "");
-        UNKNOWN.stream()
+        UNSUPPORTED.stream()
                 .filter(attribute -> !text(attribute, "").isEmpty())
                 .findFirst()
                 .ifPresent(attribute -> {
@@ -41,6 +36,11 @@ final class Channel {
     IllegalArgumentException refused(String attribute) {
         return new IllegalArgumentException("channel %s: %s=%s is not supported by connector %s"
                 .formatted(name, attribute, text(attribute, ""), TailraceConnector.NAME));
+    }
+
+    /** Returns false if the application has excluded this channel from the readiness check. */
+    boolean reportsReadiness() {
+        return is("health-enabled", true) && is("health-readiness-enabled", true);
     }
 
     String name() {

@@ -32,7 +32,7 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
     OutgoingChannel(Channel channel, TailraceClient client) {
         this.channel = channel;
         KafkaProperties properties = channel.properties();
-        this.producer = client.producer(properties.serializer(true), properties.serializer(false));
+        this.producer = properties.apply(client.producer(properties.serializer(true), properties.serializer(false)));
         this.atOnce = Math.max(1, channel.number("max-inflight-messages", 1_024));
         this.waits = channel.is("waitForWriteCompletion", true);
         this.usualTopic = channel.text("topic", channel.name());
@@ -70,7 +70,8 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
         }
     }
 
-    private void settled(CompletionStage<Void> settlement, Message<?> message) {
+    /** Logs the failure of an ack or nack. */
+    void settled(CompletionStage<Void> settlement, Message<?> message) {
         settlement.whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn("channel {}: {} could not be acknowledged", channel.name(), message, failure);
@@ -85,7 +86,15 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
         }
     }
 
-    private ProducerRecord<Object, Object> record(Message<?> message) {
+    Channel channel() {
+        return channel;
+    }
+
+    Producer<Object, Object> producer() {
+        return producer;
+    }
+
+    ProducerRecord<Object, Object> record(Message<?> message) {
         Object payload = message.getPayload();
         if (payload instanceof ProducerRecord<?, ?> whole) {
             return new ProducerRecord<>(

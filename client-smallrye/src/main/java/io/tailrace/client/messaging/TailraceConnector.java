@@ -1,25 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client.messaging;
 
+import io.smallrye.common.annotation.Identifier;
 import io.smallrye.reactive.messaging.connector.InboundConnector;
 import io.smallrye.reactive.messaging.connector.OutboundConnector;
 import io.smallrye.reactive.messaging.health.HealthReport;
 import io.smallrye.reactive.messaging.health.HealthReporter;
+import io.smallrye.reactive.messaging.kafka.DeserializationFailureHandler;
+import io.smallrye.reactive.messaging.kafka.transactions.KafkaTransactions;
+import io.tailrace.client.ClientHealth;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.TailraceClient;
+import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import jakarta.enterprise.context.ApplicationScoped;
 import jakarta.enterprise.context.BeforeDestroyed;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Reception;
+import jakarta.enterprise.inject.Any;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Inject;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow.Publisher;
 import java.util.concurrent.Flow.Subscriber;
+import java.util.concurrent.ForkJoinPool;
 import org.eclipse.microprofile.config.Config;
 import org.eclipse.microprofile.reactive.messaging.Message;
 import org.eclipse.microprofile.reactive.messaging.spi.Connector;
@@ -32,12 +41,21 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
 
     public static final String NAME = "tailrace";
 
+    private record ReadinessSource(TailraceClient client, @Nullable IncomingChannel incoming) {}
+
     private static final Duration LAST_WORK = Duration.ofSeconds(10);
 
     private final Map<ClientOptions, TailraceClient> clients = new ConcurrentHashMap<>();
     private final Map<String, IncomingChannel> incoming = new ConcurrentHashMap<>();
+    private final Map<String, OutgoingChannel> outgoing = new ConcurrentHashMap<>();
+    private final Map<String, ReadinessSource> readiness = new ConcurrentHashMap<>();
 
-    /** Null until a container or the program has said which. */
+    /** The result of each client's last health check. */
+    private final Map<TailraceClient, ClientHealth> health = new ConcurrentHashMap<>();
+
+    private ChannelDeserializer.Handlers handlers = identifier -> Optional.empty();
+
+    /** Null until the container has injected it. */
     private @Nullable Vertx vertx;
 
     /** For containers. */
@@ -56,28 +74,73 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
                 : Vertx.vertx(new VertxOptions().setUseDaemonThread(true));
     }
 
+    @Inject
+    @SuppressWarnings("unchecked") // a handler returns the type of its channel
+    void useHandlers(@Any Instance<DeserializationFailureHandler<?>> beans) {
+        handlers = identifier -> beans.select(Identifier.Literal.of(identifier)).stream()
+                .findFirst()
+                .map(handler -> (DeserializationFailureHandler<Object>) handler);
+    }
+
+    /** Without a container, supplies the handlers that {@code value-deserialization-failure-handler} and its twin for keys name. Call it before creating channels. */
+    @SuppressWarnings("unchecked") // a handler returns the type of its channel
+    public void setFailureHandlers(Map<String, DeserializationFailureHandler<?>> byIdentifier) {
+        handlers =
+                identifier -> Optional.ofNullable((DeserializationFailureHandler<Object>) byIdentifier.get(identifier));
+    }
+
     @Override
     public Publisher<? extends Message<?>> getPublisher(Config config) {
         Channel channel = new Channel(config);
-        IncomingChannel messages = new IncomingChannel(channel, client(channel));
+        IncomingChannel messages = new IncomingChannel(channel, client(channel), vertx(), handlers);
         incoming.put(channel.name(), messages);
+        watch(channel, messages);
         return messages.messages();
     }
 
     @Override
     public Subscriber<? extends Message<?>> getSubscriber(Config config) {
         Channel channel = new Channel(config);
-        return new OutgoingChannel(channel, client(channel));
+        OutgoingChannel records = new OutgoingChannel(channel, client(channel));
+        outgoing.put(channel.name(), records);
+        watch(channel, null);
+        return records;
     }
 
-    /** Channels to the same cluster share a client. */
+    /**
+     * Returns the transactions of an outgoing channel, for programs without a container. Applications in a container inject them with {@code @Channel}.
+     *
+     * @throws IllegalArgumentException if {@link #getSubscriber} has not created this channel
+     */
+    public <T> KafkaTransactions<T> transactions(String channel) {
+        OutgoingChannel records = outgoing.get(channel);
+        if (records == null) {
+            throw new IllegalArgumentException("connector " + NAME + " has no outgoing channel " + channel);
+        }
+        return new ChannelTransactions<>(records);
+    }
+
+    boolean hasOutgoing(String channel) {
+        return outgoing.containsKey(channel);
+    }
+
+    private void watch(Channel channel, @Nullable IncomingChannel messages) {
+        if (channel.reportsReadiness()) {
+            readiness.put(channel.name(), new ReadinessSource(client(channel), messages));
+        }
+    }
+
+    /** Channels with the same cluster and client settings share a client. */
     private TailraceClient client(Channel channel) {
-        Vertx mine = vertx;
-        if (mine == null) {
+        return clients.computeIfAbsent(
+                channel.properties().options(), options -> TailraceClient.create(vertx(), options));
+    }
+
+    private Vertx vertx() {
+        if (vertx == null) {
             throw new IllegalStateException("the connector has no Vertx");
         }
-        return clients.computeIfAbsent(
-                channel.properties().options().withClientId(NAME), options -> TailraceClient.create(mine, options));
+        return vertx;
     }
 
     /** A channel that reads nothing more after a failure is down. */
@@ -89,9 +152,35 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
         return report.build();
     }
 
+    /**
+     * A channel is down while its brokers do not respond, or after it has failed. The check waits up to three seconds. On an event loop it
+     * cannot wait, and reports the result of the previous check.
+     */
     @Override
     public HealthReport getReadiness() {
-        return getLiveness();
+        // Results arrive on the subscriber's context, so the subscriber must not be the worker context that waits here.
+        CompletableFuture<?>[] checks = readiness.values().stream()
+                .map(ReadinessSource::client)
+                .distinct()
+                .map(client -> client.health()
+                        .runSubscriptionOn(ForkJoinPool.commonPool())
+                        .invoke(result -> health.put(client, result))
+                        .subscribeAsCompletionStage())
+                .toArray(CompletableFuture<?>[]::new);
+        if (!Context.isOnEventLoopThread()) {
+            CompletableFuture.allOf(checks).join();
+        }
+        HealthReport.HealthReportBuilder report = HealthReport.builder();
+        readiness.forEach((name, source) ->
+                problem(source).ifPresentOrElse(cause -> report.add(name, false, cause), () -> report.add(name, true)));
+        return report.build();
+    }
+
+    private Optional<String> problem(ReadinessSource source) {
+        ClientHealth last = health.get(source.client());
+        return Optional.ofNullable(source.incoming())
+                .flatMap(IncomingChannel::failure)
+                .or(() -> last == null ? Optional.of("no broker has responded yet") : last.trouble());
     }
 
     /** Waits for messages that are being worked on, commits, and leaves the groups. */

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.messaging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.smallrye.mutiny.Multi;
+import io.smallrye.mutiny.Uni;
+import io.tailrace.client.Delivery;
+import io.tailrace.client.Producer;
+import io.tailrace.client.TailraceClient;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies a channel's {@code failure-strategy} to records that are nacked or unreadable. */
+final class FailureStrategy {
+
+    enum Kind {
+        FAIL,
+        IGNORE,
+        DEAD_LETTER
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(IncomingChannel.class);
+
+    private final Channel channel;
+    private final Kind kind;
+    private final Producer<byte[], byte[]> deadLetters;
+
+    /** Completes with the failure that ends the channel. */
+    private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
+
+    FailureStrategy(Channel channel, TailraceClient client) {
+        this.channel = channel;
+        this.deadLetters = client.producer(new ByteArraySerializer(), new ByteArraySerializer());
+        this.kind = switch (channel.text("failure-strategy", "fail")) {
+            case "fail" -> Kind.FAIL;
+            case "ignore" -> Kind.IGNORE;
+            case "dead-letter-queue" -> Kind.DEAD_LETTER;
+            default -> throw channel.refused("failure-strategy");
+        };
+    }
+
+    Kind kind() {
+        return kind;
+    }
+
+    /** Completes when the records are acknowledged. If it fails, the channel ends. */
+    CompletionStage<Void> apply(List<Delivery<byte[], byte[]>> deliveries, Throwable cause) {
+        Uni<?> applied = kind == Kind.FAIL
+                ? Uni.createFrom().failure(cause)
+                : Multi.createFrom()
+                        .iterable(deliveries)
+                        .onItem()
+                        .transformToUniAndConcatenate(
+                                delivery -> setAside(delivery.record(), cause).invoke(delivery::acknowledge))
+                        .onItem()
+                        .ignoreAsUni();
+        return applied.onFailure().invoke(this::endChannel).replaceWithVoid().subscribeAsCompletionStage();
+    }
+
+    private Uni<Void> setAside(ConsumerRecord<byte[], byte[]> record, Throwable cause) {
+        if (kind == Kind.IGNORE) {
+            log.warn("offset {} of {}-{} is skipped", record.offset(), record.topic(), record.partition(), cause);
+            return Uni.createFrom().voidItem();
+        }
+        return deadLetters
+                .send(letter(record, cause))
+                .replaceWithVoid()
+                .invoke(() -> log.warn(
+                        "channel {}: offset {} of {}-{} goes to the dead letter queue: {}",
+                        channel.name(),
+                        record.offset(),
+                        record.topic(),
+                        record.partition(),
+                        cause.toString()));
+    }
+
+    /** Returns a dead letter with the headers that SmallRye's connector writes. */
+    private ProducerRecord<byte[], byte[]> letter(ConsumerRecord<byte[], byte[]> record, Throwable cause) {
+        List<Header> headers = new ArrayList<>(List.of(record.headers().toArray()));
+        headers.add(header("dead-letter-exception-class-name", cause.getClass().getName()));
+        headers.add(header("dead-letter-reason", String.valueOf(cause.getMessage())));
+        headers.add(header("dead-letter-topic", record.topic()));
+        headers.add(header("dead-letter-partition", Integer.toString(record.partition())));
+        headers.add(header("dead-letter-offset", Long.toString(record.offset())));
+        return new ProducerRecord<>(
+                channel.text("dead-letter-queue.topic", "dead-letter-topic-" + channel.plainName()),
+                null,
+                record.key(),
+                record.value(),
+                headers);
+    }
+
+    private static Header header(String name, String value) {
+        return new RecordHeader(name, value.getBytes(UTF_8));
+    }
+
+    void endChannel(Throwable cause) {
+        fatal.complete(cause);
+    }
+
+    /** Returns the failure that has ended the channel, if any. */
+    Optional<Throwable> failure() {
+        return Optional.ofNullable(fatal.getNow(null));
+    }
+
+    /** Fails when the channel ends, and never emits an item. */
+    <T> Multi<T> end() {
+        // A copy, because a subscriber that cancels would cancel the future for all.
+        return Uni.createFrom().completionStage(fatal::copy).onItem().transformToMulti(cause -> Multi.createFrom()
+                .failure(cause));
+    }
+}
