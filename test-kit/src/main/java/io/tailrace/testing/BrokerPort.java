@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port of an in-memory broker, on this machine only. Each connection has a virtual thread, which answers one
+ * The port of an in-memory broker, on this machine only. Each connection has a thread, which answers one
  * request after the other, as Kafka does.
  */
 final class BrokerPort {
@@ -53,7 +53,7 @@ final class BrokerPort {
         } catch (IOException e) {
             throw new UncheckedIOException("the in-memory broker gets no port on " + HOST, e);
         }
-        Thread.ofVirtual().name("in-memory-broker").start(this::accept);
+        DaemonThreads.start("in-memory-broker", this::accept);
     }
 
     String host() {
@@ -70,7 +70,7 @@ final class BrokerPort {
                 Socket socket = server.accept();
                 open.add(socket);
                 if (isReachable && !server.isClosed()) {
-                    Thread.ofVirtual().name("in-memory-broker-connection").start(() -> serve(socket));
+                    DaemonThreads.start("in-memory-broker-connection", () -> serve(socket));
                 } else {
                     close(socket);
                 }
@@ -143,6 +143,10 @@ final class BrokerPort {
         if (!isReachable) {
             closeAll();
         }
+    }
+
+    boolean isReachable() {
+        return isReachable;
     }
 
     void closeAll() {

@@ -91,6 +91,7 @@ final class GroupAnswers {
     private final Runnable onRequest;
     private final MemoryCoordinator<GroupRequest, GroupAnswer, GroupFollowUp> coordinator;
     private TopicAnswers.@Nullable Address address;
+    private final Set<String> seen = new HashSet<>();
     private int lastMember;
 
     /** @param onRequest runs after each request that may have moved partitions */
@@ -170,8 +171,14 @@ final class GroupAnswers {
         });
     }
 
+    /** Returns true once a member has sent a request for this group. */
+    boolean hasSeen(String groupId) {
+        return seen.contains(groupId);
+    }
+
     /** For a client that may see all topics. */
     KafkaRequest request(String groupId, ApiMessage request, String clientId, short version) {
+        seen.add(groupId);
         return new KafkaRequest(
                 groupId,
                 request,

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.testing;
 
+import io.tailrace.client.RecordFormat;
 import io.tailrace.cluster.group.OffsetRequest;
 import io.tailrace.cluster.group.OffsetRequest.Fetched;
+import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.AppendOrigin;
 import io.tailrace.log.producer.TransactionTerms;
@@ -26,9 +28,10 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +63,7 @@ public final class InMemoryBroker implements AutoCloseable {
     private final GroupAnswers groups;
     private final TransactionAnswers transactions;
     private final BrokerPort connections;
+    private @Nullable WebPort web;
 
     private InMemoryBroker() {
         Apis apis = new Apis();
@@ -75,6 +79,7 @@ public final class InMemoryBroker implements AutoCloseable {
 
     /** Starts a broker on a free port that only this machine reaches. */
     public static InMemoryBroker start() {
+        NodeJava.requireInProcess();
         return new InMemoryBroker();
     }
 
@@ -83,9 +88,42 @@ public final class InMemoryBroker implements AutoCloseable {
         return connections.host() + ":" + connections.port();
     }
 
+    /**
+     * Returns the URL of the HTTP port, which opens with the first call. It serves {@link io.tailrace.client.CurrentValues} and a schema
+     * registry. The registry needs {@code tailrace-schemas}, which comes with {@code tailrace-client-schemas}.
+     */
+    public synchronized String web() {
+        if (web == null) {
+            web = new WebPort(connections.host(), this::recordsIfKnown, connections::isReachable);
+        }
+        return "http://" + connections.host() + ":" + web.port() + "/";
+    }
+
+    private @Nullable List<ConsumerRecord<byte[], byte[]>> recordsIfKnown(String topic) {
+        return broker.locked(() -> topics.find(topic) != null)
+                ? records(topic, new ByteArrayDeserializer(), new ByteArrayDeserializer())
+                : null;
+    }
+
     /** Creates a topic, or adds partitions to an existing one. */
     public void createTopic(String topic, int partitions) {
-        broker.locked(() -> topics.put(topic, partitions, Map.of()));
+        broker.change(() -> {
+            TopicImage known = topics.find(topic);
+            topics.put(topic, partitions, known == null ? Map.of() : known.configs());
+        });
+    }
+
+    /**
+     * Creates a topic with settings such as {@code max.message.bytes}, or replaces the settings of an existing one.
+     *
+     * @throws org.apache.kafka.common.errors.InvalidConfigurationException if a node would reject the settings
+     */
+    public void createTopic(String topic, int partitions, Map<String, String> settings) {
+        Outcome outcome = MemorySettings.check(topic, settings);
+        if (!outcome.isOk()) {
+            throw outcome.error().exception(outcome.message());
+        }
+        broker.change(() -> topics.put(topic, partitions, settings));
     }
 
     /** Writes a record, as another application would. Records with equal keys go to the same partition. */
@@ -95,28 +133,41 @@ public final class InMemoryBroker implements AutoCloseable {
 
     /** As {@link #write(String, String, String)}, with a partition, a time or headers. */
     public void write(ProducerRecord<String, String> record) {
-        try (StringSerializer text = new StringSerializer()) {
-            byte[] key = text.serialize(record.topic(), record.key());
-            byte[] value = text.serialize(record.topic(), record.value());
-            long timestamp = record.timestamp() == null ? System.currentTimeMillis() : record.timestamp();
-            MemoryRecords batch = MemoryRecords.withRecords(
-                    Compression.NONE,
-                    new SimpleRecord(timestamp, key, value, record.headers().toArray()));
-            broker.locked(() -> {
-                TopicImage known = topics.find(record.topic());
-                int count = (known == null ? topics.put(record.topic(), 1, Map.of()) : known)
-                        .partitions()
-                        .size();
-                int byKey = key == null ? 0 : Utils.toPositive(Utils.murmur2(key)) % count;
-                int partition = record.partition() == null ? byKey : record.partition();
-                MemoryPartition log = topics.log(record.topic(), partition);
-                if (log == null) {
-                    throw new IllegalArgumentException(
-                            "the topic " + record.topic() + " has " + count + " partitions, not " + partition);
-                }
-                return log.append(batch.buffer(), AppendOrigin.CLIENT, TransactionTerms.NONE, broker.nowMs());
-            });
+        write(record, RecordFormat.strings(), RecordFormat.strings());
+    }
+
+    /**
+     * Writes a record that is not text, such as one with a schema.
+     *
+     * @throws ApiException if a node would reject the record, for example because it is too large
+     */
+    public <K, V> void write(ProducerRecord<K, V> record, Serializer<K> keys, Serializer<V> values) {
+        byte[] key = keys.serialize(record.topic(), record.headers(), record.key());
+        byte[] value = values.serialize(record.topic(), record.headers(), record.value());
+        long timestamp = record.timestamp() == null ? System.currentTimeMillis() : record.timestamp();
+        MemoryRecords batch = MemoryRecords.withRecords(
+                Compression.NONE,
+                new SimpleRecord(timestamp, key, value, record.headers().toArray()));
+        MemoryPartition.Appended appended = broker.locked(() -> partitionFor(record, key)
+                .append(batch.buffer(), AppendOrigin.CLIENT, TransactionTerms.NONE, broker.nowMs()));
+        if (appended.error() != Errors.NONE) {
+            throw appended.error().exception(appended.message());
         }
+    }
+
+    private MemoryPartition partitionFor(ProducerRecord<?, ?> record, byte @Nullable [] key) {
+        TopicImage known = topics.find(record.topic());
+        int count = (known == null ? topics.put(record.topic(), 1, Map.of()) : known)
+                .partitions()
+                .size();
+        int byKey = key == null ? 0 : Utils.toPositive(Utils.murmur2(key)) % count;
+        int partition = record.partition() == null ? byKey : record.partition();
+        MemoryPartition log = topics.log(record.topic(), partition);
+        if (log == null) {
+            throw new IllegalArgumentException(
+                    "the topic " + record.topic() + " has " + count + " partitions, not " + partition);
+        }
+        return log;
     }
 
     /**
@@ -134,7 +185,7 @@ public final class InMemoryBroker implements AutoCloseable {
             List<MemoryPartition> logs = topics.logs(topic);
             for (int partition = 0; partition < logs.size(); partition++) {
                 for (Record record : logs.get(partition).committed()) {
-                    all.add(read(topic, partition, record, keys, values));
+                    all.add(read(topic, partition, record, logs.get(partition).timestampType(), keys, values));
                 }
             }
             return all;
@@ -142,7 +193,12 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     private static <K, V> ConsumerRecord<K, V> read(
-            String topic, int partition, Record record, Deserializer<K> keys, Deserializer<V> values) {
+            String topic,
+            int partition,
+            Record record,
+            TimestampType timeType,
+            Deserializer<K> keys,
+            Deserializer<V> values) {
         Headers headers = new RecordHeaders(record.headers());
         byte[] key = bytes(record.key());
         byte[] value = bytes(record.value());
@@ -151,7 +207,7 @@ public final class InMemoryBroker implements AutoCloseable {
                 partition,
                 record.offset(),
                 record.timestamp(),
-                TimestampType.CREATE_TIME,
+                timeType,
                 record.keySize(),
                 record.valueSize(),
                 keys.deserialize(topic, headers, key),
@@ -193,14 +249,26 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     /**
-     * Waits until a group has acknowledged all records of a topic.
+     * Waits until the topic and the group exist, and the group has acknowledged all records of the topic.
      *
-     * @throws AssertionError after 20 seconds
+     * @throws AssertionError after 20 seconds, so also if a name is misspelled
      */
     public void awaitProcessed(String group, String topic) {
-        broker.await(
-                () -> unprocessed(group, topic) == 0,
-                () -> "the group " + group + " has " + unprocessed(group, topic) + " records of " + topic + " left");
+        broker.await(() -> whyUnprocessed(group, topic).isEmpty(), () -> whyUnprocessed(group, topic));
+    }
+
+    /** Returns an empty string if the group has processed the topic. */
+    String whyUnprocessed(String group, String topic) {
+        return broker.locked(() -> {
+            if (topics.find(topic) == null) {
+                return "there is no topic " + topic;
+            }
+            long left = unprocessed(group, topic);
+            if (left > 0) {
+                return "the group " + group + " has " + left + " records of " + topic + " left";
+            }
+            return groups.hasSeen(group) || !committed(group).isEmpty() ? "" : "there is no group " + group;
+        });
     }
 
     private long unprocessed(String group, String topic) {
@@ -290,5 +358,10 @@ public final class InMemoryBroker implements AutoCloseable {
             broker.close();
         });
         connections.close();
+        synchronized (this) {
+            if (web != null) {
+                web.close();
+            }
+        }
     }
 }

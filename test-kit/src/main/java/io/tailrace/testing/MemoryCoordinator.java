@@ -82,13 +82,18 @@ final class MemoryCoordinator<Q, A, F> {
     }
 
     private void perform(CoordinatorEffect<A> effect) {
-        switch (effect) {
-            case CoordinatorEffect.Append<A> append -> feed(new CoordinatorEvent.Committed<>(append.batchId()));
-            case CoordinatorEffect.Load<A> load -> feed(new CoordinatorEvent.LoadFinished<>(load.loadId()));
-            case CoordinatorEffect.Reply<A> reply -> answer(reply.ticket(), reply.answer());
-            case CoordinatorEffect.Refuse<A> refuse -> answer(refuse.ticket(), refuse.error());
-            case CoordinatorEffect.WakeAt<A> wake -> wakeAtMs = wake.atMs();
-            case CoordinatorEffect.TooLarge<A> rejected -> {} // the request is refused as well
+        if (effect instanceof CoordinatorEffect.Append<A> append) {
+            feed(new CoordinatorEvent.Committed<>(append.batchId()));
+        } else if (effect instanceof CoordinatorEffect.Load<A> load) {
+            feed(new CoordinatorEvent.LoadFinished<>(load.loadId()));
+        } else if (effect instanceof CoordinatorEffect.Reply<A> reply) {
+            answer(reply.ticket(), reply.answer());
+        } else if (effect instanceof CoordinatorEffect.Refuse<A> refuse) {
+            answer(refuse.ticket(), refuse.error());
+        } else if (effect instanceof CoordinatorEffect.WakeAt<A> wake) {
+            wakeAtMs = wake.atMs();
+        } else if (!(effect instanceof CoordinatorEffect.TooLarge<A>)) { // that request is refused as well
+            throw new IllegalStateException("the in-memory broker does not handle " + effect);
         }
     }
 

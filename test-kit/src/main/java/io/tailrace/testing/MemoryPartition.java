@@ -2,13 +2,16 @@
 package io.tailrace.testing;
 
 import io.tailrace.log.AppendOrigin;
+import io.tailrace.log.LogConfig;
+import io.tailrace.log.append.AppendPreparation;
+import io.tailrace.log.append.AppendTerms;
+import io.tailrace.log.append.DecompressionLimits;
+import io.tailrace.log.append.PreparedAppend;
 import io.tailrace.log.producer.CompletedTransaction;
 import io.tailrace.log.producer.ProducerLimits;
 import io.tailrace.log.producer.ProducerStates;
 import io.tailrace.log.producer.ProducerVerdict;
 import io.tailrace.log.producer.TransactionTerms;
-import io.tailrace.protocol.record.BatchChecks;
-import io.tailrace.protocol.record.BatchVerdict;
 import io.tailrace.protocol.record.RecordBatchView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +29,16 @@ import org.jspecify.annotations.Nullable;
 /** One partition in memory. Producers and transactions are judged by the rules of the real log. */
 final class MemoryPartition {
 
-    /** @param baseOffset of the first record; -1 with an error */
-    record Appended(Errors error, String message, long baseOffset) {}
+    /**
+     * @param baseOffset the offset of the first record; -1 with an error
+     * @param logAppendTimeMs -1 if the producer's timestamps stay
+     */
+    record Appended(Errors error, String message, long baseOffset, long logAppendTimeMs) {
+
+        static Appended rejected(Errors error, String message) {
+            return new Appended(error, message, -1, -1);
+        }
+    }
 
     /** @param aborted transactions that a reader of committed records leaves out */
     record Found(MemoryRecords records, List<CompletedTransaction> aborted) {}
@@ -34,38 +46,44 @@ final class MemoryPartition {
     private final ProducerStates producers = new ProducerStates(ProducerLimits.DEFAULT);
     private final NavigableMap<Long, ByteBuffer> byLastOffset = new TreeMap<>();
     private final List<CompletedTransaction> aborted = new ArrayList<>();
+    private final AppendPreparation preparation = new AppendPreparation(DecompressionLimits.DEFAULT);
+    private LogConfig config = LogConfig.DEFAULT;
     private long startOffset;
     private long endOffset;
 
-    /** Appends batches as a producer or a coordinator sends them. */
-    Appended append(ByteBuffer batches, AppendOrigin origin, TransactionTerms terms, long nowMs) {
-        ByteBuffer own = ByteBuffer.allocate(batches.remaining());
-        own.put(batches.duplicate()).flip();
-        RecordBatchView batch = new RecordBatchView().over(own);
-        long baseOffset = endOffset;
-        while (batch.next()) {
-            BatchVerdict verdict = origin.isProducer() ? BatchChecks.produced(batch) : BatchChecks.integrity(batch);
-            if (verdict.error() != Errors.NONE) {
-                return new Appended(verdict.error(), verdict.message(), -1);
-            }
-            switch (producers.check(batch, origin, terms)) {
-                case ProducerVerdict.Duplicate duplicate -> {
-                    return new Appended(Errors.NONE, "", duplicate.firstOffset());
-                }
-                case ProducerVerdict.Refused refused -> {
-                    return new Appended(refused.error(), refused.message(), -1);
-                }
-                case ProducerVerdict.Accepted accepted -> append(batch, nowMs);
-            }
+    TimestampType timestampType() {
+        return config.records().timestampType();
+    }
+
+    void configure(LogConfig config) {
+        this.config = config;
+    }
+
+    /** Appends one batch of a producer or a coordinator, after the checks of the real log. */
+    Appended append(ByteBuffer bytes, AppendOrigin origin, TransactionTerms terms, long nowMs) {
+        ByteBuffer own = ByteBuffer.allocate(bytes.remaining());
+        own.put(bytes.duplicate()).flip();
+        // Producers take their timestamps from the real clock, which the broker's time does not follow.
+        PreparedAppend prepared =
+                preparation.prepare(own, new AppendTerms(config, origin, endOffset, 0, System.currentTimeMillis()));
+        if (prepared instanceof PreparedAppend.Rejected rejected) {
+            return Appended.rejected(rejected.error(), rejected.message());
         }
-        return batch.hasRemainder()
-                ? new Appended(Errors.CORRUPT_MESSAGE, "the bytes end before the batch does", -1)
-                : new Appended(Errors.NONE, "", baseOffset);
+        PreparedAppend.Ready ready = (PreparedAppend.Ready) prepared;
+        RecordBatchView batch =
+                new RecordBatchView().at(ready.batches(), ready.batches().position());
+        ProducerVerdict verdict = producers.check(batch, origin, terms);
+        if (verdict instanceof ProducerVerdict.Refused refused) {
+            return Appended.rejected(refused.error(), refused.message());
+        }
+        if (verdict instanceof ProducerVerdict.Duplicate duplicate) {
+            return new Appended(Errors.NONE, "", duplicate.firstOffset(), -1);
+        }
+        append(batch, nowMs);
+        return new Appended(Errors.NONE, "", ready.firstOffset(), ready.logAppendTimeMs());
     }
 
     private void append(RecordBatchView batch, long nowMs) {
-        batch.setBaseOffset(endOffset);
-        batch.setPartitionLeaderEpoch(0);
         byLastOffset.put(batch.lastOffset(), batch.slice());
         endOffset = batch.nextOffset();
         CompletedTransaction ended = producers.append(batch, nowMs);

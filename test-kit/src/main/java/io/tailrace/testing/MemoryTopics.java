@@ -5,6 +5,7 @@ import io.tailrace.cluster.access.AccessImage;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.log.LogConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,10 +54,12 @@ final class MemoryTopics {
     /** Creates a topic, or gives an existing one more partitions or other settings. */
     TopicImage put(String name, int partitions, Map<String, String> configs) {
         TopicImage before = find(name);
+        LogConfig config = MemorySettings.logConfig(configs);
         List<PartitionImage> all = new ArrayList<>();
         for (int index = 0; index < partitions; index++) {
             all.add(PartitionImage.created(index, List.of(BrokerLock.NODE_ID)));
-            logs.computeIfAbsent(new TopicPartition(name, index), added -> new MemoryPartition());
+            logs.computeIfAbsent(new TopicPartition(name, index), added -> new MemoryPartition())
+                    .configure(config);
         }
         // Numbered, so that two runs of a test have the same ids.
         Uuid id = before == null ? new Uuid(1, ++lastId) : before.id();

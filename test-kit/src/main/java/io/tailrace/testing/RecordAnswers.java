@@ -78,7 +78,8 @@ final class RecordAnswers {
                                 .setIndex(data.index())
                                 .setErrorCode(appended.error().code())
                                 .setErrorMessage(appended.error() == Errors.NONE ? null : appended.message())
-                                .setBaseOffset(appended.baseOffset()));
+                                .setBaseOffset(appended.baseOffset())
+                                .setLogAppendTimeMs(appended.logAppendTimeMs()));
             }
         }
         return request.acks() == 0 ? null : response;
@@ -92,7 +93,7 @@ final class RecordAnswers {
         }
         Faults.Fault fault = faults.next(topic);
         if (fault instanceof Faults.Rejected rejected) {
-            return new Appended(rejected.error(), rejected.message(), -1);
+            return Appended.rejected(rejected.error(), rejected.message());
         }
         MemoryRecords records = (MemoryRecords) data.records();
         RecordBatchView batch = new RecordBatchView().at(records.buffer(), 0);
@@ -114,7 +115,7 @@ final class RecordAnswers {
     }
 
     private static Appended refused(Errors error) {
-        return new Appended(error, error.message(), -1);
+        return Appended.rejected(error, error.message());
     }
 
     /** Answers when there is enough, or when the client's time is over. */

@@ -75,7 +75,7 @@ public final class RunningNode implements AutoCloseable {
             ProcessBuilder builder = new ProcessBuilder(command(home, all)).redirectErrorStream(true);
             RunningNode node = new RunningNode(builder.start(), folder);
             Runtime.getRuntime().addShutdownHook(node.atExit);
-            Thread.ofVirtual().name("tailrace-node-output").start(node::readOutput);
+            DaemonThreads.start("tailrace-node-output", node::readOutput);
             node.awaitStart();
             return node;
         } catch (IOException e) {
@@ -83,10 +83,10 @@ public final class RunningNode implements AutoCloseable {
         }
     }
 
-    /** With the Java that runs the tests. The second compiler would not pay for itself in such a short time. */
+    /** The node runs without the C2 compiler, which would not pay off during a test. */
     private static List<String> command(Path home, Map<String, String> settings) {
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                NodeJava.home().resolve("bin").resolve("java").toString(),
                 "-Xmx256m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",

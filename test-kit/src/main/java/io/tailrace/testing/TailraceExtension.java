@@ -48,8 +48,9 @@ public final class TailraceExtension implements ParameterResolver {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final AtomicInteger TOPICS = new AtomicInteger();
 
-    /** What JUnit closes when the test, or all tests, are over. Its type is one that each version of JUnit knows. */
-    private record Closing<T>(T value, Runnable end) implements ExtensionContext.Store.CloseableResource {
+    /** A value that JUnit closes when its context ends. JUnit before 5.13 needs the first interface, later versions the second. */
+    private record Closing<T>(T value, Runnable end)
+            implements ExtensionContext.Store.CloseableResource, AutoCloseable {
         @Override
         public void close() {
             end.run();
@@ -118,6 +119,7 @@ public final class TailraceExtension implements ParameterResolver {
 
     private static InMemoryBroker broker(ExtensionContext context) {
         return kept(context, InMemoryBroker.class, InMemoryBroker.class, () -> {
+            NodeJava.requireInProcess();
             InMemoryBroker broker = InMemoryBroker.start();
             return new Closing<>(broker, broker::close);
         });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.testing;
 
+import io.tailrace.cluster.metadata.Outcome;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.testing.Apis.Caller;
@@ -30,6 +31,11 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -45,6 +51,8 @@ import org.jspecify.annotations.Nullable;
 final class TopicAnswers {
 
     private static final int DEFAULT_PARTITIONS = 1;
+    private static final byte SET_VALUE = 0;
+    private static final byte DELETE_VALUE = 1;
 
     /** Where clients find the broker. */
     record Address(String host, int port) {}
@@ -62,6 +70,7 @@ final class TopicAnswers {
         apis.add(ApiKeys.CREATE_PARTITIONS, 0, 3, this::createPartitions);
         apis.add(ApiKeys.DELETE_TOPICS, 1, 5, this::delete);
         apis.add(ApiKeys.DESCRIBE_CONFIGS, 1, 4, this::configs);
+        apis.add(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, this::alterConfigs);
     }
 
     void setAddress(Address address) {
@@ -151,15 +160,15 @@ final class TopicAnswers {
             int partitions = topic.assignments().isEmpty()
                     ? topic.numPartitions()
                     : topic.assignments().size();
-            Errors error = topics.find(topic.name()) != null
-                    ? Errors.TOPIC_ALREADY_EXISTS
-                    : partitions == 0 || partitions < -1 ? Errors.INVALID_PARTITIONS : nameError(topic.name());
-            CreatableTopicResult result =
-                    new CreatableTopicResult().setName(topic.name()).setErrorCode(error.code());
+            Map<String, String> configs = new HashMap<>();
+            topic.configs().forEach(config -> configs.put(config.name(), config.value()));
+            Outcome outcome = check(topic, partitions, configs);
+            CreatableTopicResult result = new CreatableTopicResult()
+                    .setName(topic.name())
+                    .setErrorCode(outcome.error().code())
+                    .setErrorMessage(outcome.isOk() ? null : outcome.message());
             response.topics().add(result);
-            if (error == Errors.NONE && !request.validateOnly()) {
-                Map<String, String> configs = new HashMap<>();
-                topic.configs().forEach(config -> configs.put(config.name(), config.value()));
+            if (outcome.isOk() && !request.validateOnly()) {
                 TopicImage made = topics.put(topic.name(), partitions == -1 ? DEFAULT_PARTITIONS : partitions, configs);
                 result.setTopicId(made.id())
                         .setNumPartitions(made.partitions().size())
@@ -167,6 +176,56 @@ final class TopicAnswers {
             }
         }
         return response;
+    }
+
+    /** Accepts any replication factor, so that an application can create its topics as it does in production. */
+    private Outcome check(CreatableTopic topic, int partitions, Map<String, String> configs) {
+        Errors error = topics.find(topic.name()) != null
+                ? Errors.TOPIC_ALREADY_EXISTS
+                : partitions == 0 || partitions < -1 ? Errors.INVALID_PARTITIONS : nameError(topic.name());
+        return error == Errors.NONE
+                ? MemorySettings.check(topic.name(), configs)
+                : Outcome.refused(error, error.message());
+    }
+
+    private IncrementalAlterConfigsResponseData alterConfigs(
+            Caller caller, IncrementalAlterConfigsRequestData request) {
+        IncrementalAlterConfigsResponseData response = new IncrementalAlterConfigsResponseData();
+        for (AlterConfigsResource resource : request.resources()) {
+            Outcome outcome = alter(resource, request.validateOnly());
+            response.responses()
+                    .add(new AlterConfigsResourceResponse()
+                            .setResourceType(resource.resourceType())
+                            .setResourceName(resource.resourceName())
+                            .setErrorCode(outcome.error().code())
+                            .setErrorMessage(outcome.isOk() ? null : outcome.message()));
+        }
+        return response;
+    }
+
+    private Outcome alter(AlterConfigsResource resource, boolean isDryRun) {
+        if (resource.resourceType() != ConfigResource.Type.TOPIC.id()) {
+            return Outcome.refused(Errors.INVALID_REQUEST, "the in-memory broker changes only the settings of topics");
+        }
+        TopicImage topic = topics.find(resource.resourceName());
+        if (topic == null) {
+            return Outcome.refused(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + resource.resourceName());
+        }
+        Map<String, String> configs = new HashMap<>(topic.configs());
+        for (AlterableConfig change : resource.configs()) {
+            if (change.configOperation() == DELETE_VALUE) {
+                configs.remove(change.name());
+            } else if (change.configOperation() == SET_VALUE && change.value() != null) {
+                configs.put(change.name(), change.value());
+            } else {
+                return Outcome.refused(Errors.INVALID_REQUEST, "the in-memory broker can only set or delete a value");
+            }
+        }
+        Outcome outcome = MemorySettings.check(topic.name(), configs);
+        if (outcome.isOk() && !isDryRun) {
+            topics.put(topic.name(), topic.partitions().size(), configs);
+        }
+        return outcome;
     }
 
     private CreatePartitionsResponseData createPartitions(Caller caller, CreatePartitionsRequestData request) {
@@ -199,7 +258,6 @@ final class TopicAnswers {
         return response;
     }
 
-    /** What was set when topics were created. */
     private DescribeConfigsResponseData configs(Caller caller, DescribeConfigsRequestData request) {
         DescribeConfigsResponseData response = new DescribeConfigsResponseData();
         request.resources().forEach(asked -> {
@@ -212,11 +270,14 @@ final class TopicAnswers {
                     .setErrorCode(error.code());
             response.results().add(result);
             if (topic != null) {
-                topic.configs().forEach((name, value) -> result.configs()
+                MemorySettings.effective(topic.configs()).forEach((name, value) -> result.configs()
                         .add(new DescribeConfigsResourceResult()
                                 .setName(name)
                                 .setValue(value)
-                                .setConfigSource(ConfigSource.TOPIC_CONFIG.id())));
+                                .setConfigSource((topic.configs().containsKey(name)
+                                                ? ConfigSource.TOPIC_CONFIG
+                                                : ConfigSource.DEFAULT_CONFIG)
+                                        .id())));
             }
         });
         return response;
