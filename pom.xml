@@ -34,6 +34,7 @@
     <module>verticles/backup</module>
     <module>verticles/multi-node-tests</module>
     <module>websocket-gateway</module>
+    <module>client/bom</module>
     <module>client</module>
     <module>client-smallrye</module>
     <module>client-reactor</module>
@@ -46,6 +47,7 @@
     <module>test-kit/node</module>
     <module>test-kit/quarkus</module>
     <module>test-kit/quarkus-deployment</module>
+    <module>client/tests</module>
     <module>packaging</module>
     <module>system-tests</module>
     <module>microbenchmarks</module>
@@ -53,6 +55,9 @@
 
   <properties>
     <java.release>21</java.release>
+    <!-- For the main code of the modules that applications use -->
+    <library.java.release>17</library.java.release>
+    <test.java.release>21</test.java.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Fixed, so that two builds of one commit give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -107,6 +112,7 @@
     <archunit.version>1.4.1</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <snakeyaml.version>2.5</snakeyaml.version>
+    <japicmp.version>0.24.2</japicmp.version>
     <jmh.version>1.37</jmh.version>
     <selenium.version>4.40.0</selenium.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -435,6 +441,7 @@
           <version>3.14.0</version>
           <configuration>
             <release>${java.release}</release>
+            <testRelease>${test.java.release}</testRelease>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>

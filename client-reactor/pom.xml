@@ -13,6 +13,10 @@
   <name>Tailrace client for Reactor</name>
   <description>The reactive client with the shape of Reactor Kafka.</description>
 
+  <properties>
+    <java.release>${library.java.release}</java.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
@@ -23,6 +27,18 @@
     <!-- What programs come from: ReactorKafkaProgramsTest compiles their lines with both -->
     <dependency><groupId>io.projectreactor.kafka</groupId><artifactId>reactor-kafka</artifactId><version>1.3.25</version><scope>test</scope><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive><manifestEntries><Automatic-Module-Name>io.tailrace.client.reactor</Automatic-Module-Name></manifestEntries></archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

@@ -13,12 +13,28 @@
   <name>Tailrace client for schemas</name>
   <description>The reactive client of a schema registry, and records in its wire format.</description>
 
+  <properties>
+    <java.release>${library.java.release}</java.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>mutiny</artifactId></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive><manifestEntries><Automatic-Module-Name>io.tailrace.schemas.client</Automatic-Module-Name></manifestEntries></archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

@@ -13,6 +13,10 @@
   <name>Tailrace connector for SmallRye Reactive Messaging</name>
   <description>Channels of SmallRye Reactive Messaging, as in Quarkus, on the reactive client.</description>
 
+  <properties>
+    <java.release>${library.java.release}</java.release>
+  </properties>
+
   <!-- What an application with SmallRye's connector for Kafka has anyway is provided. -->
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId></dependency>
@@ -24,9 +28,22 @@
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>smallrye-reactive-messaging-kafka-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>jakarta.enterprise</groupId><artifactId>jakarta.enterprise.cdi-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>jakarta.annotation</groupId><artifactId>jakarta.annotation-api</artifactId><version>2.1.1</version><scope>provided</scope></dependency>
     <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive><manifestEntries><Automatic-Module-Name>io.tailrace.client.messaging</Automatic-Module-Name></manifestEntries></archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

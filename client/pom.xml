@@ -14,6 +14,7 @@
   <description>The reactive Java client.</description>
 
   <properties>
+    <java.release>${library.java.release}</java.release>
     <!-- Whether the jar holds what it needs of that module, so that nobody else has to have it -->
     <protocol.packed>false</protocol.packed>
   </properties>
@@ -28,6 +29,18 @@
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-micrometer-metrics</artifactId><version>${vertx.version}</version><scope>test</scope></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive><manifestEntries><Automatic-Module-Name>io.tailrace.client</Automatic-Module-Name></manifestEntries></archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

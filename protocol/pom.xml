@@ -13,6 +13,10 @@
   <name>Tailrace protocol</name>
   <description>Frames, limits, header parsing and record-batch views over kafka-clients' message classes. Pure: no Vert.x, no Netty.</description>
 
+  <properties>
+    <java.release>${library.java.release}</java.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
   </dependencies>

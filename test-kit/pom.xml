@@ -14,6 +14,7 @@
   <description>An in-memory broker for unit tests of applications, and a JUnit extension that starts a real node.</description>
 
   <properties>
+    <java.release>${library.java.release}</java.release>
     <!-- Whether the jar holds what it needs of the broker, so that no application has to have it -->
     <broker.packed>false</broker.packed>
   </properties>
@@ -23,12 +24,26 @@
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-protocol</artifactId><optional>${broker.packed}</optional></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-log-store</artifactId><optional>${broker.packed}</optional></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-cluster</artifactId><optional>${broker.packed}</optional></dependency>
+    <!-- For the in-memory registry. An application with schemas has it through tailrace-client-schemas. -->
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-schemas</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- The application has its own -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive><manifestEntries><Automatic-Module-Name>io.tailrace.testing</Automatic-Module-Name></manifestEntries></archive>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

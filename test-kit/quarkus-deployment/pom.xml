@@ -14,6 +14,10 @@
   <name>Tailrace Dev Service for Quarkus: build steps</name>
   <description>What Quarkus runs when it builds an application. Quarkus finds it by itself.</description>
 
+  <properties>
+    <java.release>${library.java.release}</java.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-quarkus</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-node</artifactId><version>${project.version}</version></dependency>

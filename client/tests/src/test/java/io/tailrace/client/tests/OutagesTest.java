@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.tests;
+
+import static io.tailrace.client.OnFailure.deadLetter;
+import static io.tailrace.client.OnFailure.retry;
+import static io.tailrace.client.OnFailure.retryForever;
+import static io.tailrace.client.OnFailure.skip;
+import static io.tailrace.client.RecordFormat.strings;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.helpers.test.AssertSubscriber;
+import io.tailrace.client.ClientMeters;
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.ClientSecurity;
+import io.tailrace.client.Processing;
+import io.tailrace.client.Start;
+import io.tailrace.client.TailraceClient;
+import io.tailrace.schemas.client.AvroRecords;
+import io.tailrace.schemas.client.RegistryOptions;
+import io.tailrace.schemas.client.SchemaRegistryClient;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+import java.net.ConnectException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.Serializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The meters of failure rules, and outages of the services on the HTTP port. */
+class OutagesTest extends InMemoryFixture {
+
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+
+    private double count(String name) {
+        Counter counter = meters.find("tailrace.client." + name)
+                .tags("group", group, "topic", orders)
+                .counter();
+        return counter == null ? 0 : counter.count();
+    }
+
+    private Processing<String, String> process(String mode, Function<String, Uni<?>> work) {
+        return switch (mode) {
+            case "records" -> consumer.process(group, orders, order -> work.apply(order.value()));
+            case "batches" ->
+                consumer.process(group, orders)
+                        .inBatches(
+                                1,
+                                Duration.ZERO,
+                                batch -> work.apply(batch.getFirst().value()));
+            default ->
+                consumer.process(group, orders).inTransactions(producer, (order, tx) -> work.apply(order.value()));
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"records", "batches", "transactions"})
+    void metersCountRetriesDeadLettersAndSkippedRecords(String mode) {
+        new ClientMeters(client).bindTo(meters);
+        write("good", "bad", "boring", "database");
+        AtomicInteger refusals = new AtomicInteger(5);
+        run(process(mode, value -> switch (value) {
+                    case "bad" -> Uni.createFrom().failure(new IllegalStateException());
+                    case "boring" -> Uni.createFrom().failure(new UnsupportedOperationException());
+                    case "database" ->
+                        refusals.getAndDecrement() > 0 ? Uni.createFrom().failure(new ConnectException()) : done();
+                    default -> done();
+                })
+                .onFailure(retry(2, Duration.ofMillis(1))
+                        .then(deadLetter(dead))
+                        .when(UnsupportedOperationException.class, skip())
+                        .when(ConnectException.class, retryForever(Duration.ofMillis(1), Duration.ofMillis(2)))));
+
+        awaitCommitted(4);
+        await(() -> count("dead.letters") > 0 && count("skipped") > 0);
+        assertThat(List.of(count("retries"), count("dead.letters"), count("skipped")))
+                .containsExactly(7.0, 1.0, 1.0);
+        assertThat(values(dead)).containsExactly("bad");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"records", "batches", "transactions"})
+    void anOutageOfADecoderCreatesNoDeadLetter(String mode) {
+        new ClientMeters(client).bindTo(meters);
+        write("pen");
+        AtomicInteger refusals = new AtomicInteger(2);
+        consumer = consumer.decodeValues(record -> refusals.getAndDecrement() > 0
+                ? Uni.createFrom().failure(new NetworkException("down"))
+                : Uni.createFrom().item("decoded " + record.value()));
+        List<String> seen = new CopyOnWriteArrayList<>();
+        run(process(mode, value -> done().invoke(() -> seen.add(value))).onFailure(deadLetter(dead)));
+
+        awaitCommitted(1);
+        assertThat(seen).containsExactly("decoded pen");
+        assertThat(List.of(count("retries"), count("dead.letters"))).containsExactly(2.0, 0.0);
+    }
+
+    @Test
+    void aStreamWaitsForTheRegistry() {
+        SchemaRegistryClient writing = SchemaRegistryClient.create(vertx, RegistryOptions.of(broker.web()));
+        Serializer<AvroOrder> avro = await(AvroRecords.serializer(writing, orders + "-key", AvroOrder.class));
+        broker.write(new ProducerRecord<>(orders, new AvroOrder("pen", 2), "v"), avro, strings());
+        int port = URI.create(broker.web()).getPort();
+        AtomicInteger requests = new AtomicInteger();
+        HttpClient http = vertx.createHttpClient();
+        String rejectsFirstLogin = serve(request -> {
+            if (requests.getAndIncrement() == 0) {
+                request.response().setStatusCode(401).end();
+            } else {
+                http.request(request.method(), port, "127.0.0.1", request.uri())
+                        .compose(open -> open.send())
+                        .compose(response -> response.body())
+                        .onSuccess(request.response()::end);
+            }
+        });
+        SchemaRegistryClient reading = SchemaRegistryClient.create(vertx, RegistryOptions.of(rejectsFirstLogin));
+
+        Object key = await(client.consumer(new ByteArrayDeserializer(), strings())
+                        .decodeKeys(reading.keys(AvroRecords.genericReader()))
+                        .skipUnreadable(failure::set)
+                        .read(orders, Start.earliest())
+                        .toUni())
+                .key()
+                .get("item");
+        assertThat(key).hasToString("pen");
+        assertThat(requests).hasValue(2);
+    }
+
+    @Test
+    void closingEndsAStreamThatWaitsForItsDecoder() {
+        write("pen");
+        AtomicInteger calls = new AtomicInteger();
+        AssertSubscriber<?> stream = consumer.decodeValues(
+                        record -> Uni.createFrom().failure(new NetworkException("call " + calls.incrementAndGet())))
+                .read(orders, Start.earliest())
+                .subscribe()
+                .withSubscriber(AssertSubscriber.create(1));
+        await(() -> calls.get() > 0);
+        await(client.close());
+        stream.awaitFailure(TIMEOUT).assertFailedWith(IllegalStateException.class, "closed");
+    }
+
+    @Test
+    void currentValuesTryTheNextNode() {
+        write("pen");
+        String building =
+                serve(request -> request.response().setStatusCode(503).end("{\"text\":\"the index is being built\"}"));
+        String broken = serve(request -> request.connection().close());
+        assertThat(await(client.currentValues(building + "," + broken + "," + broker.web(), strings(), strings())
+                                .get(orders, "k"))
+                        .value())
+                .isEqualTo("pen");
+    }
+
+    @Test
+    void currentValuesSendTheLoginButNeverDowngradeIt() {
+        ClientSecurity.Login login = new ClientSecurity.Login("PLAIN", "ada", "secret");
+        String echo = serve(request -> request.response()
+                .setStatusCode(401)
+                .end(JsonObject.of("text", request.getHeader("Authorization")).encode()));
+        TailraceClient plain = TailraceClient.create(
+                vertx,
+                ClientOptions.of(address()).withSecurity(ClientSecurity.none().with(login)));
+        assertThatThrownBy(() ->
+                        await(plain.currentValues(echo, strings(), strings()).get(orders, "k")))
+                .isInstanceOf(AuthenticationException.class)
+                .hasMessageContaining("Basic YWRhOnNlY3JldA==");
+
+        TailraceClient encrypted = TailraceClient.create(
+                vertx,
+                ClientOptions.of(address())
+                        .withSecurity(ClientSecurity.encrypted().with(login)));
+        assertThatThrownBy(() -> encrypted.currentValues(echo, strings(), strings()))
+                .hasMessageContaining("use https");
+        assertThatThrownBy(() -> client.currentValues("localhost:8080", strings(), strings()))
+                .hasMessageContaining("http://localhost:8080");
+    }
+
+    private String serve(Handler<HttpServerRequest> handler) {
+        return "http://127.0.0.1:"
+                + vertx.createHttpServer()
+                        .requestHandler(handler)
+                        .listen(0, "127.0.0.1")
+                        .await()
+                        .actualPort();
+    }
+}

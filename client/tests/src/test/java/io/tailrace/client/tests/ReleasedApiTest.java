@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.tests;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.client.TailraceClient;
+import io.tailrace.client.messaging.TailraceConnector;
+import io.tailrace.client.reactor.KafkaSender;
+import io.tailrace.schemas.SchemaType;
+import io.tailrace.schemas.client.SchemaRegistryClient;
+import io.tailrace.testing.InMemoryBroker;
+import io.vertx.core.Vertx;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.cmp.JarArchiveComparatorOptions.OverrideCompatibilityChange;
+import japicmp.model.AccessModifier;
+import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiSemanticVersionLevel;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Programs that were compiled against the last release must run without recompiling. */
+class ReleasedApiTest extends InMemoryFixture {
+
+    private static final List<Class<?>> LIBRARIES = List.of(
+            TailraceClient.class,
+            KafkaSender.class,
+            TailraceConnector.class,
+            SchemaRegistryClient.class,
+            SchemaType.class,
+            InMemoryBroker.class);
+
+    @TempDir
+    Path dir;
+
+    private static List<Path> locations(List<Class<?>> classes) throws URISyntaxException {
+        List<Path> locations = new ArrayList<>();
+        for (Class<?> type : classes) {
+            locations.add(Path.of(
+                    type.getProtectionDomain().getCodeSource().getLocation().toURI()));
+        }
+        return locations;
+    }
+
+    private List<String> breaks(List<Class<?>> libraries) throws IOException, URISyntaxException {
+        Path current = dir.resolve("current-api.jar");
+        ReleasedApi.write(locations(libraries), current);
+        JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+        options.setAccessModifier(AccessModifier.PROTECTED);
+        options.setIncludeSynthetic(true);
+        options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
+        // Callers still find such a method, and implementations still override it.
+        options.addOverrideCompatibilityChange(new OverrideCompatibilityChange(
+                JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.PATCH));
+        List<String> breaks = new ArrayList<>();
+        for (JApiClass type : new JarArchiveComparator(options)
+                .compare(
+                        new JApiCmpArchive(ReleasedApi.JAR.toFile(), "released"),
+                        new JApiCmpArchive(current.toFile(), "current"))) {
+            if (!type.isBinaryCompatible()) {
+                breaks.add(type.getFullyQualifiedName() + " " + type.getCompatibilityChanges()
+                        + Stream.<List<? extends JApiCompatibility>>of(
+                                        type.getConstructors(), type.getMethods(), type.getFields())
+                                .flatMap(List::stream)
+                                .filter(member -> !member.isBinaryCompatible())
+                                .toList());
+            }
+        }
+        return breaks;
+    }
+
+    @Test
+    void theLibrariesAreBinaryCompatible() throws Exception {
+        assertThat(breaks(LIBRARIES)).isEmpty();
+    }
+
+    @Test
+    void theComparisonFindsMissingClasses() throws Exception {
+        assertThat(breaks(List.of(Test.class))).anyMatch(found -> found.startsWith(KafkaSender.class.getName()));
+    }
+
+    @Test
+    void aProgramCompiledAgainstTheReleaseRuns() throws Exception {
+        String name = ReleasedProgram.class.getName();
+        List<Path> ours = locations(LIBRARIES);
+        String classPath = Stream.concat(
+                        Stream.of(ReleasedApi.JAR),
+                        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                                .map(Path::of)
+                                .filter(entry -> entry.toString().endsWith(".jar") && !ours.contains(entry)))
+                .map(Path::toString)
+                .collect(Collectors.joining(File.pathSeparator));
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        int status = ToolProvider.getSystemJavaCompiler()
+                .run(
+                        null,
+                        null,
+                        errors,
+                        "-proc:none",
+                        "-d",
+                        dir.toString(),
+                        "-cp",
+                        classPath,
+                        "src/test/java/" + name.replace('.', '/') + ".java");
+        assertThat(status).as(errors.toString(UTF_8)).isZero();
+
+        byte[] compiled = Files.readAllBytes(dir.resolve(name.replace('.', '/') + ".class"));
+        Class<?> program = new ClassLoader(getClass().getClassLoader()) {
+            Class<?> define() {
+                return defineClass(name, compiled, 0, compiled.length);
+            }
+        }.define();
+        assertThat(program.getMethod("run", Vertx.class, InMemoryBroker.class).invoke(null, vertx, broker))
+                .isEqualTo(List.of("10 orders", "9 bills", "dead: order 3", "9 copies"));
+    }
+}
