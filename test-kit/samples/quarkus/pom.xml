@@ -16,14 +16,16 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>${quarkus.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bom</artifactId><version>${tailrace.version}</version><type>pom</type><scope>import</scope></dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
     <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-messaging-kafka</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId><version>${tailrace.version}</version></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-smallrye</artifactId></dependency>
+    <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-smallrye-health</artifactId></dependency>
     <!-- The Dev Service: a node for quarkus:dev and for tests -->
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-quarkus</artifactId><version>${tailrace.version}</version></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-quarkus</artifactId></dependency>
     <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-junit</artifactId><scope>test</scope></dependency>
   </dependencies>
 

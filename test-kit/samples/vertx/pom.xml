@@ -7,15 +7,21 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <tailrace.version>0.3.0-SNAPSHOT</tailrace.version>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bom</artifactId><version>${tailrace.version}</version><type>pom</type><scope>import</scope></dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId><version>${tailrace.version}</version></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><version>${tailrace.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-node</artifactId><version>${tailrace.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-node</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>6.1.3</version><scope>test</scope></dependency>
     <dependency><groupId>io.vertx</groupId><artifactId>vertx-junit5</artifactId><version>5.2.3</version><scope>test</scope></dependency>
   </dependencies>

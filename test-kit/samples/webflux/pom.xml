@@ -13,14 +13,20 @@
   <version>1</version>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>17</java.version>
     <tailrace.version>0.3.0-SNAPSHOT</tailrace.version>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-bom</artifactId><version>${tailrace.version}</version><type>pom</type><scope>import</scope></dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webflux</artifactId></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-reactor</artifactId><version>${tailrace.version}</version></dependency>
-    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><version>${tailrace.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client-reactor</artifactId></dependency>
+    <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-test-kit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webflux-test</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -7,15 +7,13 @@ import io.tailrace.testing.InMemoryBroker;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.boot.webtestclient.autoconfigure.AutoConfigureWebTestClient;
+import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.web.reactive.server.WebTestClient;
 
 @SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
-@AutoConfigureWebTestClient
 class WebFluxGreeterTest {
 
     private static final InMemoryBroker BROKER = InMemoryBroker.start();
@@ -31,7 +29,11 @@ class WebFluxGreeterTest {
     }
 
     @Test
-    void namesBecomeGreetings(@Autowired WebTestClient web) {
+    void namesBecomeGreetings(@LocalServerPort int port) {
+        WebTestClient web = WebTestClient.bindToServer()
+                .baseUrl("http://localhost:" + port)
+                .responseTimeout(Duration.ofSeconds(60))
+                .build();
         web.post().uri("/names/Dave").exchange().expectStatus().isOk();
         assertEquals("Dave", BROKER.awaitRecords("names", 1).get(0).value());
         String greeting = web.get()
