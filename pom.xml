@@ -48,6 +48,7 @@
     <module>test-kit/quarkus</module>
     <module>test-kit/quarkus-deployment</module>
     <module>client/tests</module>
+    <module>examples/java</module>
     <module>packaging</module>
     <module>system-tests</module>
     <module>microbenchmarks</module>

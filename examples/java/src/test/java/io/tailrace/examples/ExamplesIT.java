@@ -4,30 +4,28 @@ package io.tailrace.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.smallrye.mutiny.Uni;
-import io.tailrace.broker.BrokerFixture;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.testing.RunningNode;
 import io.vertx.core.Vertx;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Runs each example against a node and checks its result. */
 class ExamplesIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private static BrokerFixture node;
+    private static RunningNode node;
     private static Vertx vertx;
     private static TailraceClient client;
 
     @BeforeAll
-    static void start(@TempDir Path dir) {
-        node = BrokerFixture.start(dir);
+    static void start() {
+        node = RunningNode.start();
         vertx = Vertx.vertx();
         client = TailraceClient.create(vertx, ClientOptions.of(node.address()));
     }
@@ -67,6 +65,6 @@ class ExamplesIT {
     }
 
     private static <T> T result(Uni<T> work) {
-        return work.await().atMost(PATIENCE);
+        return work.await().atMost(TIMEOUT);
     }
 }
