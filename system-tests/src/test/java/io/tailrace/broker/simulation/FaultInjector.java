@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.simulation.platform.Scheduler;
+import io.tailrace.broker.simulation.platform.SimProcess;
+import io.tailrace.cluster.metadata.LateSyncs;
+import io.tailrace.cluster.metadata.TopicImage;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.TopicPartition;
+
+/** Injects the faults of a plan at random times. They overlap, and each ends after a random time. */
+final class FaultInjector {
+
+    private static final int MAX_DURATION_MS = 12_000;
+
+    private final SimCluster cluster;
+    private final Scheduler scheduler;
+    private final Workload workload;
+    private final Operator operator;
+    private final SplittableRandom random;
+    private final List<Future<?>> ongoing = new ArrayList<>();
+    private Future<?> scaling = Future.succeededFuture();
+    private boolean hasCorrupted;
+    private boolean isStopped;
+
+    FaultInjector(SimCluster cluster, Workload workload, Operator operator) {
+        this.cluster = cluster;
+        this.scheduler = cluster.scheduler;
+        this.workload = workload;
+        this.operator = operator;
+        this.random = scheduler.newRandom();
+    }
+
+    void start() {
+        scheduler.afterMs(random.nextInt(2 * cluster.plan.meanFaultGapMs()), () -> {
+            if (!isStopped && !cluster.plan.faults().isEmpty()) {
+                SimFault fault = pick(cluster.plan.faults());
+                Host host = pick(cluster.hosts());
+                if (isPossible(fault, host)) {
+                    long durationMs =
+                            1L + random.nextInt(random.nextBoolean() ? MAX_DURATION_MS : MAX_DURATION_MS / 10);
+                    scheduler.log("FAULT " + fault + " at node " + host.id() + " for " + durationMs + " ms");
+                    cluster.count(fault.name());
+                    ongoing.add(inject(fault, host, durationMs));
+                }
+                start();
+            }
+        });
+    }
+
+    /** Injects no further fault. Completes when all faults have ended. */
+    Future<?> stop() {
+        isStopped = true;
+        return Future.all(ongoing);
+    }
+
+    private boolean isPossible(SimFault fault, Host host) {
+        return switch (fault) {
+            case KILL, POWER_CUT -> host.isUp() && (cluster.plan.syncs() != Plan.Syncs.NEVER || isCalm());
+            case RESTART, PAUSE -> host.isServing();
+            case CORRUPTION -> !hasCorrupted && !closedSegments(host).isEmpty();
+            case SCALING ->
+                scaling.isComplete()
+                        && (cluster.hasUnusedId() || cluster.hosts().size() > Plan.FOUNDERS);
+            case REASSIGNMENT -> scaling.isComplete();
+            default -> true;
+        };
+    }
+
+    private boolean isCalm() {
+        return cluster.defects().isEmpty() && ongoing.stream().allMatch(Future::isComplete);
+    }
+
+    private Future<?> inject(SimFault fault, Host host, long durationMs) {
+        return switch (fault) {
+            case KILL -> {
+                host.kill();
+                yield after(durationMs, host::start);
+            }
+            case POWER_CUT -> cutPower(List.of(host), durationMs);
+            case POWER_CUT_OF_ALL -> cutPower(cluster.hosts(), durationMs);
+            case RESTART -> host.stop().compose(stopped -> after(durationMs, host::start));
+            case PAUSE -> {
+                SimProcess process = host.node().process();
+                process.pause();
+                yield after(durationMs, process::resume);
+            }
+            case PARTITION -> partition(host, durationMs);
+            case SLOW_LINK -> {
+                cluster.network.setBandwidth(host.id(), 20_000 + random.nextInt(300_000));
+                yield after(durationMs, () -> cluster.network.setBandwidth(host.id(), Plan.NETWORK_BYTES_PER_SECOND));
+            }
+            case SLOW_DISK -> {
+                host.disk().setSpeed(200_000, TimeUnit.MILLISECONDS.toNanos(20 + random.nextInt(1_000)));
+                yield after(durationMs, () -> host.disk()
+                        .setSpeed(Plan.DISK_BYTES_PER_SECOND, cluster.plan.diskLatencyNanos()));
+            }
+            case FULL_DISK -> {
+                host.expectFailure();
+                host.disk().content().capacityBytes(host.disk().content().usedBytes() + random.nextInt(20_000));
+                yield after(durationMs, () -> host.disk().content().capacityBytes(Long.MAX_VALUE));
+            }
+            case CORRUPTION -> corrupt(host);
+            case FLOOD -> {
+                workload.flood(durationMs / 4);
+                yield scheduler.sleep(durationMs / 4);
+            }
+            case REASSIGNMENT -> reassign(durationMs);
+            case DELETED_RECORDS -> after(0, () -> operator.deleteRecords(pick(Plan.partitions(Plan.BULK))));
+            case RECONFIGURATION -> reconfigure(durationMs);
+            case SCALING -> {
+                boolean adds =
+                        cluster.hasUnusedId() && (cluster.hosts().size() == Plan.FOUNDERS || random.nextBoolean());
+                scaling = adds ? operator.addNode() : operator.removeNode(host);
+                yield scaling;
+            }
+        };
+    }
+
+    private Future<?> cutPower(List<Host> hosts, long durationMs) {
+        int syncs = random.nextInt(3);
+        hosts.forEach(host -> host.disk().stallAfter(syncs));
+        return after(random.nextInt(500), () -> hosts.forEach(Host::losePower))
+                .compose(off -> Future.all(hosts.stream()
+                        .map(host -> after(random.nextLong(durationMs), host::start))
+                        .toList()));
+    }
+
+    private Future<?> partition(Host host, long durationMs) {
+        List<Host> others =
+                cluster.hosts().stream().filter(other -> !other.equals(host)).toList();
+        int directions = random.nextInt(4);
+        List<Runnable> repairs = new ArrayList<>();
+        for (Host other : random.nextBoolean() ? others : List.of(pick(others))) {
+            if (directions != 0) {
+                repairs.add(cluster.network.cut(host.id(), other.id()));
+            }
+            if (directions != 1) {
+                repairs.add(cluster.network.cut(other.id(), host.id()));
+            }
+        }
+        return after(durationMs, () -> repairs.forEach(Runnable::run));
+    }
+
+    private Future<?> corrupt(Host host) {
+        hasCorrupted = true;
+        Path segment = pick(closedSegments(host));
+        // The CRC does not cover a batch's offset and epoch, so the bit lies in the last record.
+        host.disk().content().flipBit(segment, 8 * host.disk().size(segment) - 1 - random.nextInt(16));
+        return Future.succeededFuture();
+    }
+
+    private static List<Path> closedSegments(Host host) {
+        return Plan.partitions(Plan.EVENTS).stream()
+                .map(partition -> ReplicaFiles.segments(host, partition))
+                .flatMap(segments -> segments.stream().limit(Math.max(0, segments.size() - 2)))
+                .filter(segment -> host.disk().size(segment) > 0)
+                .toList();
+    }
+
+    private Future<?> reassign(long durationMs) {
+        TopicImage topic = pick(List.copyOf(new TreeMap<>(cluster.image().topics()).values()));
+        TopicPartition partition = new TopicPartition(
+                topic.name(), random.nextInt(topic.partitions().size()));
+        List<Integer> nodes =
+                new ArrayList<>(cluster.hosts().stream().map(Host::id).toList());
+        Collections.shuffle(nodes, random);
+        operator.reassign(partition, nodes.subList(0, random.nextInt(3) == 0 ? 2 : 3));
+        return random.nextInt(3) == 0
+                ? after(durationMs / 20, () -> operator.reassign(partition, null))
+                : after(durationMs, operator::electPreferredLeaders);
+    }
+
+    private Future<?> reconfigure(long durationMs) {
+        boolean endsLateSyncs = cluster.plan.syncs() == Plan.Syncs.LATE && random.nextBoolean();
+        String key = endsLateSyncs ? LateSyncs.KEY : "min.insync.replicas";
+        return operator.configureTopic(Plan.EVENTS, key, endsLateSyncs ? "false" : "3")
+                .compose(changed -> scheduler.sleep(durationMs))
+                .compose(over -> operator.configureTopic(
+                        Plan.EVENTS,
+                        key,
+                        cluster.plan.topicSettings(Plan.EVENTS).get(key)));
+    }
+
+    private Future<?> after(long delayMs, Runnable action) {
+        Promise<Void> done = Promise.promise();
+        scheduler.afterMs(delayMs, () -> {
+            action.run();
+            done.complete();
+        });
+        return done.future();
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.simulation.platform.SimProcess;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.log.PartitionLog;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Checks the invariants of replication inside the nodes, at each election, commit, truncation and deletion. It notices a
+ * mistake even if no later fault turns it into a loss.
+ *
+ * <p>One process leads each epoch, so an offset and its epoch identify a record and all records before it.
+ */
+final class Oracle {
+
+    /** The log of a partition on one host. The offsets outlive the process. */
+    private static final class Replica {
+        SimProcess process;
+        PartitionLog log;
+        long endOffset;
+        long durableEndOffset;
+
+        /** Returns false if the log cannot be read without I/O. */
+        boolean refresh() {
+            boolean isReadable = log != null && log.isOnline() && log.isInMemory();
+            if (isReadable) {
+                endOffset = log.logEndOffset();
+                durableEndOffset = log.durableEndOffset();
+            }
+            return isReadable;
+        }
+
+        @Override
+        public String toString() {
+            return "synced to " + durableEndOffset + " of " + endOffset;
+        }
+    }
+
+    private static final class Partition {
+        final Map<Integer, Replica> replicas = new TreeMap<>();
+        final Map<Integer, SimProcess> leadersByEpoch = new HashMap<>();
+
+        /** The epochs of the committed records, by their first offset. */
+        final NavigableMap<Long, Integer> committedEpochs = new TreeMap<>();
+
+        long committedEnd;
+
+        /** Returns true if the log has the committed records below the offset, or has deleted them. */
+        boolean matches(PartitionLog log, long endOffset) {
+            return endOffset <= log.logStartOffset()
+                    || (endOffset <= log.logEndOffset()
+                            && log.epochAt(endOffset - 1)
+                                    == committedEpochs.floorEntry(endOffset - 1).getValue());
+        }
+    }
+
+    private final SimCluster cluster;
+    private final Map<TopicPartition, Partition> partitions = new HashMap<>();
+
+    Oracle(SimCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    private Partition partition(TopicPartition name) {
+        return partitions.computeIfAbsent(name, first -> new Partition());
+    }
+
+    private SimProcess caller() {
+        return cluster.scheduler.currentProcess();
+    }
+
+    /** Records the state of a log of the calling node. */
+    void observe(PartitionLog log) {
+        if (caller() != null) {
+            Replica replica =
+                    partition(log.topicPartition()).replicas.computeIfAbsent(caller().host(), first -> new Replica());
+            replica.process = caller();
+            replica.log = log;
+            replica.refresh();
+        }
+    }
+
+    void onElection(PartitionLog log, int epoch) {
+        if (caller() != null) {
+            SimProcess earlier = partition(log.topicPartition()).leadersByEpoch.put(epoch, caller());
+            require(
+                    earlier == null || earlier.equals(caller()),
+                    () -> "TWO_LEADERS: two processes lead " + log.topicPartition() + " in epoch " + epoch);
+            checkEligibleReplicas(log.topicPartition());
+        }
+    }
+
+    void onHighWatermark(PartitionLog log, long highWatermark) {
+        if (caller() == null) {
+            return;
+        }
+        TopicPartition name = log.topicPartition();
+        Partition partition = partition(name);
+        require(
+                partition.matches(log, Math.min(highWatermark, partition.committedEnd)),
+                () -> "DIVERGENT_COMMIT: node " + caller().host() + " has other records of " + name + " below "
+                        + highWatermark + " than were committed");
+        if (highWatermark > partition.committedEnd) {
+            require(
+                    caller().equals(partition.leadersByEpoch.get(log.latestEpoch())),
+                    () -> "FOLLOWER_COMMITS: node " + caller().host() + " commits " + name + " up to " + highWatermark);
+            commit(partition, log, highWatermark);
+            checkDisks(name, partition);
+            checkEligibleReplicas(name);
+        }
+    }
+
+    private void commit(Partition partition, PartitionLog log, long highWatermark) {
+        for (long offset = partition.committedEnd; offset < highWatermark; offset++) {
+            int epoch = log.epochAt(offset);
+            if (offset == 0 || epoch != partition.committedEpochs.lastEntry().getValue()) {
+                partition.committedEpochs.put(offset, epoch);
+            }
+        }
+        partition.committedEnd = highWatermark;
+        cluster.count("commits");
+    }
+
+    /** Checks that the committed records are on {@code min.insync.replicas} disks. */
+    private void checkDisks(TopicPartition name, Partition partition) {
+        int disks = 0;
+        for (Replica replica : partition.replicas.values()) {
+            replica.refresh();
+            if (replica.durableEndOffset >= partition.committedEnd) {
+                disks++;
+            } else if (replica.endOffset >= partition.committedEnd) {
+                cluster.count("commits with an unsynced replica");
+            }
+        }
+        require(
+                disks >= cluster.plan.minInSync(),
+                () -> "TOO_FEW_DISKS: " + name + " is committed up to " + partition.committedEnd
+                        + ", and the nodes have " + partition.replicas);
+    }
+
+    void onAcknowledged(TopicPartition name, long endOffset) {
+        require(
+                endOffset <= partition(name).committedEnd,
+                () -> "UNCOMMITTED_ACKNOWLEDGEMENT: " + name + " is acknowledged up to " + endOffset);
+    }
+
+    void onTruncation(PartitionLog log) {
+        cluster.count("truncations");
+        checkEligibleReplicas(log.topicPartition());
+    }
+
+    void onDeletion(TopicPartition name) {
+        if (caller() != null) {
+            PartitionImage image = image(name);
+            require(
+                    partition(name).committedEnd == 0 || !eligible(image).contains(caller().host()),
+                    () -> "INCOMPLETE_REPLICA: node " + caller().host() + " deletes " + name + ": " + image);
+            partition(name).replicas.computeIfPresent(caller().host(), (host, replica) -> {
+                replica.log = null;
+                return replica;
+            });
+        }
+    }
+
+    void checkAllEligibleReplicas() {
+        partitions.keySet().forEach(this::checkEligibleReplicas);
+    }
+
+    /** Checks that each replica which the controller may elect has all committed records: synced, unless it is late. */
+    private void checkEligibleReplicas(TopicPartition name) {
+        Partition partition = partition(name);
+        PartitionImage image = image(name);
+        List<Integer> eligible = eligible(image);
+        require(
+                !image.late().containsAll(eligible),
+                () -> "ONLY_LATE_REPLICAS: no eligible replica of " + name + " survives a power cut: " + image);
+        for (int id : eligible) {
+            Replica replica = partition.replicas.get(id);
+            Host host = cluster.host(id).orElseThrow();
+            // The controller learns of a crash only when the node registers again.
+            if (replica != null && host.isServing() && replica.process.isAlive() && replica.refresh()) {
+                long safeEndOffset = image.late().contains(id) ? replica.endOffset : replica.durableEndOffset;
+                require(
+                        safeEndOffset >= partition.committedEnd
+                                && partition.matches(replica.log, partition.committedEnd),
+                        () -> "INCOMPLETE_REPLICA: " + name + " is committed up to " + partition.committedEnd
+                                + ", and node " + id + " has " + replica + ": " + image);
+            }
+        }
+    }
+
+    private PartitionImage image(TopicPartition name) {
+        return cluster.image().partition(name.topic(), name.partition()).orElseThrow();
+    }
+
+    private static List<Integer> eligible(PartitionImage image) {
+        return image.elr().isEmpty()
+                ? image.isr()
+                : Stream.concat(image.isr().stream(), image.elr().stream()).toList();
+    }
+
+    void require(boolean holds, Supplier<String> violation) {
+        if (!holds) {
+            cluster.scheduler.violation(violation.get());
+        }
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.simulation.platform.Replaces;
+import io.tailrace.cluster.replication.FollowerEffect;
+import io.tailrace.log.LogConfig;
+import io.tailrace.log.PartitionLog;
+import io.tailrace.log.ShardLog;
+import io.tailrace.log.journal.JournalPolicy;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+
+/** Intercepts calls of the shards, and reports them to the {@link Oracle}. */
+public final class Probes {
+
+    private static Oracle oracle;
+
+    private Probes() {}
+
+    static void reportTo(Oracle newOracle) {
+        oracle = newOracle;
+    }
+
+    @Replaces(value = ShardLog.class, in = "HostedPartitions")
+    public static PartitionLog create(ShardLog shard, TopicPartition name, Uuid topicId, LogConfig config, long nowMs) {
+        PartitionLog log = shard.create(name, topicId, config, nowMs);
+        oracle.observe(log);
+        return log;
+    }
+
+    @Replaces(value = ShardLog.class, in = "HostedPartitions")
+    public static void delete(ShardLog shard, TopicPartition name) {
+        oracle.onDeletion(name);
+        shard.delete(name);
+    }
+
+    @Replaces(value = PartitionLog.class, in = "HostedPartitions")
+    public static void startEpoch(PartitionLog log, int leaderEpoch) {
+        log.startEpoch(leaderEpoch);
+        oracle.onElection(log, leaderEpoch);
+    }
+
+    @Replaces(value = PartitionLog.class, in = "HostedPartition")
+    public static void onHighWatermark(PartitionLog log, long highWatermark) {
+        log.onHighWatermark(highWatermark);
+        oracle.onHighWatermark(log, highWatermark);
+    }
+
+    /** A follower calls this before each fetch. */
+    @Replaces(value = PartitionLog.class, in = "Followers")
+    public static boolean hasRoomForCopies(PartitionLog log, long nowMs) {
+        oracle.observe(log);
+        return log.hasRoomForCopies(nowMs);
+    }
+
+    @Replaces(value = PartitionLog.class, in = "Followers")
+    public static long truncateTo(PartitionLog log, long offset) {
+        long endOffset = log.truncateTo(offset);
+        oracle.onTruncation(log);
+        return endOffset;
+    }
+
+    @Replaces(value = FollowerEffect.Truncate.class, in = "Followers")
+    public static boolean belowHighWatermark(FollowerEffect.Truncate truncation) {
+        oracle.require(!truncation.belowHighWatermark(), () -> "LOST_COMMIT: " + truncation);
+        return truncation.belowHighWatermark();
+    }
+
+    /** Journals of the real size would take most of the memory, and would never fill up in a short run. */
+    @Replaces(value = JournalPolicy.class, in = "Journal")
+    public static int fileBytes(JournalPolicy policy) {
+        return Math.min(policy.fileBytes(), 512 << 10);
+    }
+}

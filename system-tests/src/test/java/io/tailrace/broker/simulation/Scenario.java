@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+/**
+ * Selects one simulation. On one build, the same scenario always has the same trace.
+ *
+ * @param durationMs how long the load and the faults last, in simulated time
+ */
+public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
+
+    /** What happens to the cluster. */
+    public enum Kind {
+        /** The seed selects some of the faults. */
+        FAULTS,
+        /** Producers send far more than the slowest node can store. There is no other fault. */
+        OVERLOAD
+    }
+
+    /** Returns the scenario of a seed. Each tenth seed is an overload. */
+    public static Scenario of(long seed) {
+        return seed % 10 == 0
+                ? new Scenario(Kind.OVERLOAD, seed, 20_000, Mistake.NONE)
+                : new Scenario(Kind.FAULTS, seed, 40_000, Mistake.NONE);
+    }
+
+    /** Returns a scenario with a planted mistake, and with the faults that expose it. */
+    public static Scenario of(long seed, Mistake mistake) {
+        return new Scenario(mistake == Mistake.NO_BACK_PRESSURE ? Kind.OVERLOAD : Kind.FAULTS, seed, 40_000, mistake);
+    }
+}

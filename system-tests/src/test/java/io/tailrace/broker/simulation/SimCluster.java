@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.simulation.platform.Network;
+import io.tailrace.broker.simulation.platform.Scheduler;
+import io.tailrace.cluster.metadata.BrokerImage;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.PartitionImage;
+import io.tailrace.cluster.metadata.TopicImage;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The machines of one simulation, and what connects them. */
+final class SimCluster {
+
+    static final String CLUSTER_ID = "c2ltdWxhdGVkLWNsdXN0ZQ";
+
+    final Scheduler scheduler;
+    final Plan plan;
+    final Network network;
+    final SimQuorum quorum;
+    final Oracle oracle = new Oracle(this);
+
+    private final Path metadataRoot;
+    private final NavigableMap<Integer, Host> hosts = new TreeMap<>();
+    private final Map<String, Long> counts = new TreeMap<>();
+    private ClusterImage image = ClusterImage.empty(CLUSTER_ID);
+
+    /** @param metadataRoot a real directory for the note of each node's clean shutdown */
+    SimCluster(Scheduler scheduler, Plan plan, Path metadataRoot) {
+        this.scheduler = scheduler;
+        this.plan = plan;
+        this.metadataRoot = metadataRoot;
+        this.network = new Network(scheduler, Plan.NETWORK_BYTES_PER_SECOND, plan.networkLatencyNanos());
+        this.quorum = new SimQuorum(scheduler, network);
+    }
+
+    /** Adds a machine with an empty disk, and starts its node. */
+    Host addHost() {
+        int id = hosts.size() + 1;
+        Host host = new Host(this, id, metadataRoot.resolve("node-" + id));
+        hosts.put(id, host);
+        host.start();
+        return host;
+    }
+
+    Optional<Host> host(int id) {
+        return Optional.ofNullable(hosts.get(id));
+    }
+
+    boolean hasUnusedId() {
+        return hosts.size() < Plan.MAX_NODES;
+    }
+
+    /** Returns the hosts that have not left the cluster. */
+    List<Host> hosts() {
+        return hosts.values().stream().filter(host -> !host.isRetired()).toList();
+    }
+
+    /** Returns the newest image that any node has applied. */
+    ClusterImage image() {
+        for (Host host : hosts.values()) {
+            if (host.isUp() && host.node().core() != null) {
+                onImage(host.node().core().metadata().image());
+            }
+        }
+        return image;
+    }
+
+    void onImage(ClusterImage applied) {
+        image = applied.version() > image.version() ? applied : image;
+    }
+
+    /** Describes the nodes that do not serve, and the partitions with a replica that is not in sync. */
+    List<String> defects() {
+        List<String> defects = new ArrayList<>();
+        for (Host host : hosts()) {
+            BrokerImage broker = image.brokers().get(host.id());
+            if (!host.isServing() || broker == null || !broker.active()) {
+                defects.add("node " + host.id() + " does not serve");
+            }
+        }
+        for (TopicImage topic : image.topics().values()) {
+            for (PartitionImage it : topic.partitions()) {
+                if (it.leader() < 0
+                        || it.isr().size() < it.replicas().size()
+                        || !it.removingReplicas().isEmpty()) {
+                    defects.add(topic.name() + " has " + it);
+                }
+            }
+        }
+        return defects;
+    }
+
+    void count(String name) {
+        counts.merge(name, 1L, Long::sum);
+    }
+
+    long countOf(String name) {
+        return counts.getOrDefault(name, 0L);
+    }
+
+    Map<String, Long> counts() {
+        return counts;
+    }
+}

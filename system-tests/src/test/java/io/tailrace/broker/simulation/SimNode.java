@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.ClusterLinks;
+import io.tailrace.broker.NodeCore;
+import io.tailrace.broker.config.BrokerConfig;
+import io.tailrace.broker.controller.MetaProperties;
+import io.tailrace.broker.replication.LinkReplicaTransport;
+import io.tailrace.broker.replication.ReplicaTransport;
+import io.tailrace.broker.simulation.platform.SimProcess;
+import io.tailrace.broker.simulation.platform.SimVertx;
+import io.tailrace.cluster.metadata.MetadataLog;
+import io.tailrace.log.LogDirectories;
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.StorageException;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.apache.kafka.common.Uuid;
+
+/** One process of a node: the real {@link NodeCore}, with simulated links in place of Ratis and sockets. */
+final class SimNode implements ClusterLinks {
+
+    private final SimCluster cluster;
+    private final SimProcess process;
+    private final BrokerConfig config;
+    private final Disk disk;
+    private final VertxInternal vertx;
+    private final Context main;
+    private final SimStreams streams;
+    private final SimQuorum.Replica metadataLog;
+    private final Promise<Void> exited = Promise.promise();
+    private NodeCore core;
+    private boolean isServing;
+    private boolean isStopping;
+
+    SimNode(SimCluster cluster, SimProcess process, BrokerConfig config, Disk disk) {
+        this.cluster = cluster;
+        this.process = process;
+        this.config = config;
+        this.disk = disk;
+        this.vertx = SimVertx.create(process);
+        this.main = vertx.createEventLoopContext();
+        this.streams = new SimStreams(cluster, process, vertx);
+        this.metadataLog = cluster.quorum.newReplica(process);
+        process.addExitListener(() -> cluster.scheduler.afterNanos(0, exited::complete));
+    }
+
+    SimProcess process() {
+        return process;
+    }
+
+    VertxInternal vertx() {
+        return vertx;
+    }
+
+    SimStreams streams() {
+        return streams;
+    }
+
+    /** Returns the context on which messages of other nodes arrive. */
+    Context busContext() {
+        return main;
+    }
+
+    NodeCore core() {
+        return core;
+    }
+
+    boolean isServing() {
+        return isServing;
+    }
+
+    /** @param onFailure called if the node cannot start or go on */
+    void start(Consumer<Throwable> onFailure) {
+        Handler<Throwable> fail = failure -> cluster.scheduler.afterNanos(0, () -> onFailure.accept(failure));
+        main.runOnContext(started -> {
+            new BusBridge(cluster, process, vertx).start();
+            LogDirectories directories;
+            try {
+                directories = LogDirectories.open(disk, List.of(Host.LOG_DIRECTORY));
+            } catch (StorageException e) {
+                fail.handle(e);
+                return;
+            }
+            String directoryId = new Uuid(1, process.host()).toString();
+            MetaProperties identity = new MetaProperties(SimCluster.CLUSTER_ID, process.host(), directoryId);
+            core = new NodeCore(vertx, config, this, directories, List.of(identity), List.of());
+            core.metadata().onChange(cluster::onImage);
+            core.broken().onSuccess(fail);
+            core.start().onComplete(done -> isServing = true, fail);
+        });
+    }
+
+    /** Completes when the process has exited, for any reason. */
+    Future<Void> stop() {
+        if (!isServing) {
+            process.exit();
+        } else if (!isStopping) {
+            isStopping = true;
+            main.runOnContext(signal -> core.stop().onComplete(done -> cluster.scheduler.afterNanos(0, process::exit)));
+        }
+        return exited.future();
+    }
+
+    boolean isStopping() {
+        return isStopping;
+    }
+
+    @Override
+    public MetadataLog metadataLog(MetaProperties directory) {
+        return metadataLog;
+    }
+
+    @Override
+    public ReplicaTransport replicaTransport(Vertx owner) {
+        return new LinkReplicaTransport(owner, streams);
+    }
+
+    @Override
+    public Optional<Context> bus() {
+        return Optional.empty();
+    }
+
+    @Override
+    public void onTrouble(IntConsumer ended, IntConsumer silent) {
+        metadataLog.onTrouble(ended, silent);
+    }
+
+    @Override
+    public void takePart(MetaProperties directory, MetadataLog log) {}
+
+    @Override
+    public void leave() {}
+}

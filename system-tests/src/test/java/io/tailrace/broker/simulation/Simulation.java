@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.chaos.Checker;
+import io.tailrace.broker.simulation.platform.Scheduler;
+import io.tailrace.broker.time.SteadyClock;
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * One run of a cluster. It starts three nodes, runs the clients under faults or overload, and then checks that the
+ * cluster recovers and that the history is correct. {@link Simulator} loads this class and calls it.
+ */
+public final class Simulation {
+
+    /** The time limit of each step of the recovery. */
+    private static final long RECOVERY_TIMEOUT_MS = 180_000;
+
+    private static final long CHECK_INTERVAL_MS = 250;
+
+    /** Under overload, each client must succeed once in this time. */
+    private static final long MAX_STALL_MS = 15_000;
+
+    private final Scheduler scheduler;
+    private final SimCluster cluster;
+    private final Workload workload;
+    private final Operator operator;
+
+    private Simulation(Scheduler scheduler, Scenario scenario, Path directory) {
+        this.scheduler = scheduler;
+        this.cluster = new SimCluster(scheduler, Plan.of(scenario, scheduler.newRandom()), directory);
+        this.workload = new Workload(cluster);
+        this.operator = new Operator(cluster);
+        Probes.reportTo(cluster.oracle);
+        PlantedMistakes.plant(cluster);
+    }
+
+    /** @param directory an empty real directory */
+    public static Report run(Scenario scenario, Path directory) {
+        try (Scheduler scheduler = new Scheduler(scenario.seed())) {
+            SteadyClock.nowMs(); // its first use fixes its origin, which must be the same for every run
+            Simulation simulation = new Simulation(scheduler, scenario, directory);
+            scheduler.log(simulation.cluster.plan.toString());
+            simulation.run();
+            Map<String, Long> counts = simulation.cluster.counts();
+            counts.put("events", scheduler.eventCount());
+            counts.put("simulated ms", scheduler.nowMs());
+            long trace = 31 * scheduler.trace()
+                    + simulation.workload.history().toString().hashCode();
+            return new Report(scenario, scheduler.violations(), trace, counts, scheduler.logLines());
+        }
+    }
+
+    private void run() {
+        IntStream.range(0, Plan.FOUNDERS).forEach(node -> cluster.addHost());
+        await("the cluster does not start", cluster::defects);
+        await(
+                "topics are not created",
+                () -> Future.all(operator.createTopic(Plan.EVENTS), operator.createTopic(Plan.BULK)),
+                List::of);
+        workload.start();
+        await("the clients do not start", () -> workload.stalledSince(0));
+        scheduler.everyMs(CHECK_INTERVAL_MS, cluster.oracle::checkAllEligibleReplicas);
+        Scenario scenario = cluster.plan.scenario();
+        switch (scenario.kind()) {
+            case FAULTS -> injectFaults(scenario.durationMs());
+            case OVERLOAD -> overload(scenario.durationMs());
+        }
+        checkProgress();
+        if (scheduler.violations().isEmpty()) {
+            checkHistory();
+        }
+    }
+
+    private void injectFaults(long durationMs) {
+        FaultInjector injector = new FaultInjector(cluster, workload, operator);
+        injector.start();
+        scheduler.runFor(durationMs);
+        await("a stop, or a node's joining or leaving, does not end", injector::stop, cluster::defects);
+    }
+
+    /** Overload slows clients down. It never costs an in-sync replica, and never stops a client. */
+    private void overload(long durationMs) {
+        SplittableRandom random = scheduler.newRandom();
+        Host slowest = cluster.hosts().get(random.nextInt(Plan.FOUNDERS));
+        long bytesPerSecond = Plan.DISK_BYTES_PER_SECOND / 4;
+        if (random.nextBoolean()) {
+            slowest.disk().setSpeed(bytesPerSecond, cluster.plan.diskLatencyNanos());
+        } else {
+            cluster.network.setBandwidth(slowest.id(), bytesPerSecond);
+        }
+        workload.flood(durationMs);
+        for (long elapsedMs = 0;
+                elapsedMs < durationMs && scheduler.violations().isEmpty();
+                elapsedMs += CHECK_INTERVAL_MS) {
+            scheduler.runFor(CHECK_INTERVAL_MS);
+            Stream.concat(cluster.defects().stream(), workload.stalledSince(scheduler.nowMs() - MAX_STALL_MS).stream())
+                    .forEach(defect -> scheduler.violation("COLLAPSE: " + defect));
+        }
+    }
+
+    /** Once the faults have ended, all replicas catch up and every client succeeds again. */
+    private void checkProgress() {
+        scheduler.log("RECOVERY");
+        await("replicas do not catch up", cluster::defects);
+        long recoveredMs = scheduler.nowMs();
+        await("clients do not succeed again", () -> workload.stalledSince(recoveredMs));
+        await("clients do not finish", workload::stop, cluster::defects);
+        await("a transaction stays open, or records are missing", workload::readAll, cluster::defects);
+        await("replicas do not catch up", cluster::defects);
+    }
+
+    private void checkHistory() {
+        Checker.check(workload.history()).stream()
+                .filter(anomaly -> anomaly.kind().forbidden())
+                .limit(10)
+                .forEach(anomaly -> scheduler.violation(anomaly.toString()));
+        scheduler.runFor(2_000); // followers copy the records that needed only the leader's acknowledgement
+        await("replicas do not catch up", cluster::defects);
+        ClusterImage image = cluster.image();
+        await(
+                "nodes do not stop",
+                () -> Future.all(cluster.hosts().stream().map(Host::stop).toList()),
+                List::of);
+        if (scheduler.violations().isEmpty()) {
+            new ReplicaFiles(cluster).compare(image);
+        }
+    }
+
+    private void await(String failure, Supplier<Future<?>> action, Supplier<List<String>> details) {
+        if (scheduler.violations().isEmpty()) {
+            Future<?> done = action.get().onFailure(cause -> scheduler.violation(failure, cause));
+            await(
+                    failure,
+                    () -> done.isComplete() ? List.of() : List.of(details.get().toString()));
+        }
+    }
+
+    /** Runs until there are no more defects. */
+    private void await(String failure, Supplier<List<String>> defects) {
+        long deadlineMs = scheduler.nowMs() + RECOVERY_TIMEOUT_MS;
+        while (scheduler.violations().isEmpty() && !defects.get().isEmpty()) {
+            if (scheduler.nowMs() > deadlineMs) {
+                scheduler.violation("NO_PROGRESS: " + failure + ": " + defects.get());
+            }
+            scheduler.runFor(CHECK_INTERVAL_MS);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs whole nodes on a simulated disk, network and clock. {@code -Dtailrace.seeds=N} runs more seeds, and
+ * {@code -Dtailrace.seed=N} repeats one, or selects the first of many.
+ */
+class SimulationTest {
+
+    private static final int QUICK_SEEDS = 10;
+
+    /** Each change of the broker changes all traces, so a mistake needs many chances. The search ends at the first hit. */
+    private static final int MAX_SEEDS_FOR_A_MISTAKE = 300;
+
+    private static final Simulator SIMULATOR = new Simulator();
+
+    @TempDir
+    Path directory;
+
+    static LongStream seeds() {
+        Long first = Long.getLong("tailrace.seed");
+        return LongStream.iterate(first == null ? 1 : first, seed -> seed + 1)
+                .limit(Long.getLong("tailrace.seeds", first == null ? QUICK_SEEDS : 1));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void losesNothingAndRecovers(long seed) {
+        Report report = SIMULATOR.run(Scenario.of(seed), directory);
+
+        assertThat(report.violations()).as(() -> describe(report)).isEmpty();
+        assertThat(report.counts()).containsKeys("commits", "offset commits", "transactions of protocol 2");
+    }
+
+    /** A second class loader gives all objects other identity hashes, and starts with fresh static fields. */
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {2, 5, 9})
+    void hasTheSameTraceTwice(long seed) {
+        Report first = SIMULATOR.run(Scenario.of(seed), directory);
+        Report second = SecondCopy.SIMULATOR.run(Scenario.of(seed), directory);
+
+        assertThat(second.log()).isEqualTo(first.log());
+        assertThat(second.counts()).isEqualTo(first.counts());
+        assertThat(second.trace()).isEqualTo(first.trace());
+    }
+
+    private static final class SecondCopy {
+        static final Simulator SIMULATOR = new Simulator();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "ACKNOWLEDGEMENT_BEFORE_SYNC, TOO_FEW_DISKS|INCOMPLETE_REPLICA",
+        "LOST_TRANSACTION_MARKER, NO_PROGRESS|.*TRANSACTION|.*ABORTED|LOST",
+        "NO_BACK_PRESSURE, COLLAPSE",
+    })
+    void findsAPlantedMistake(Mistake mistake, String rules) {
+        List<String> violations = LongStream.rangeClosed(1, MAX_SEEDS_FOR_A_MISTAKE)
+                .mapToObj(seed -> SIMULATOR.run(Scenario.of(seed, mistake), directory))
+                .flatMap(report -> report.violations().stream())
+                .filter(violation -> violation.matches("(?s)(" + rules + ").*"))
+                .limit(1)
+                .toList();
+
+        assertThat(violations).as("violations of " + rules).isNotEmpty();
+    }
+
+    /** Saves the log of a failed run, and says how to repeat it. */
+    private static String describe(Report report) {
+        long seed = report.scenario().seed();
+        Path log = Path.of("target", "simulation", seed + ".log").toAbsolutePath();
+        try {
+            Files.createDirectories(log.getParent());
+            Files.write(log, report.log());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return "log in " + log + "; repeat with bin/test SimulationTest -Dtailrace.seed=" + seed;
+    }
+}

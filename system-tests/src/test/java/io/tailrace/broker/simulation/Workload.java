@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation;
+
+import io.tailrace.broker.chaos.Operation;
+import io.tailrace.broker.simulation.platform.Scheduler;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** The scripted clients of a simulation, and their history. */
+final class Workload {
+
+    private final SimCluster cluster;
+    private final List<Operation> history = new ArrayList<>();
+    private final Map<TopicPartition, Long> acknowledgedEnds = new HashMap<>();
+    private final Map<String, Long> lastSuccessMs = new TreeMap<>();
+    private final List<Future<?>> clients = new ArrayList<>();
+    private long lastValue;
+    private boolean isRunning = true;
+
+    Workload(SimCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    void start() {
+        for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
+            clients.add(new IdempotentProducer(this, new Client(cluster), partition).run());
+        }
+        clients.add(new TransactionalProducer(this, new Client(cluster), true).run());
+        clients.add(new TransactionalProducer(this, new Client(cluster), false).run());
+        clients.add(new GroupMember(this, new Client(cluster)).run());
+        clients.add(new GroupMember(this, new Client(cluster)).run());
+        Client client = new Client(cluster);
+        for (TopicPartition partition : Plan.partitions(Plan.EVENTS)) {
+            PartitionConsumer consumer = new PartitionConsumer(this, client, partition, Operation.Mode.ASSIGN, 0, 0);
+            clients.add(client.repeat(this::isRunning, consumer::poll));
+        }
+        Client bulk = new Client(cluster);
+        clients.add(
+                bulk.repeat(this::isRunning, () -> writeBulk(bulk, bulk.pick(Plan.partitions(Plan.BULK)), 2_000, -1)));
+    }
+
+    /** Writes to the bulk topic as fast as the cluster allows, with many requests in flight. */
+    void flood(long durationMs) {
+        long endMs = nowMs() + durationMs;
+        for (TopicPartition partition : Plan.partitions(Plan.BULK)) {
+            Client client = new Client(cluster);
+            for (int i = 0; i < 8; i++) {
+                flood(client, partition, endMs);
+            }
+        }
+    }
+
+    private void flood(Client client, TopicPartition partition, long endMs) {
+        if (nowMs() < endMs && isRunning) {
+            writeBulk(client, partition, 100_000, 1)
+                    .onComplete(sent -> cluster.scheduler.afterMs(
+                            Boolean.TRUE.equals(sent.result()) ? 0 : client.pauseMs(),
+                            () -> flood(client, partition, endMs)));
+        }
+    }
+
+    private Future<Boolean> writeBulk(Client client, TopicPartition partition, int bytes, int acks) {
+        MemoryRecords batch = MemoryRecords.withRecords(
+                Compression.NONE, new SimpleRecord(cluster.scheduler.wallClockMs(), new byte[bytes]));
+        return client.produce(partition, batch, acks, null, 11).map(response -> response.errorCode() == 0);
+    }
+
+    /** Completes when all clients have finished their operations. */
+    Future<?> stop() {
+        isRunning = false;
+        return Future.all(clients);
+    }
+
+    /** Reads all partitions to their high watermarks, which open transactions prevent. */
+    Future<?> readAll() {
+        return Future.all(Plan.partitions(Plan.EVENTS).stream()
+                .map(partition -> {
+                    Client client = new Client(cluster);
+                    PartitionConsumer consumer =
+                            new PartitionConsumer(this, client, partition, Operation.Mode.FINAL, 0, 0);
+                    return client.repeat(() -> !consumer.hasReached(acknowledgedEnd(partition)), consumer::poll);
+                })
+                .toList());
+    }
+
+    boolean isRunning() {
+        return isRunning;
+    }
+
+    Scheduler scheduler() {
+        return cluster.scheduler;
+    }
+
+    long nowMs() {
+        return cluster.scheduler.nowMs();
+    }
+
+    /** Returns a value that no other record has. */
+    long newValue() {
+        return ++lastValue;
+    }
+
+    /** Returns a record of a random size that begins with the value. */
+    SimpleRecord record(long value, SplittableRandom random) {
+        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + random.nextInt(random.nextInt(10) == 0 ? 3_000 : 100));
+        return new SimpleRecord(
+                cluster.scheduler.wallClockMs(), bytes.putLong(value).array());
+    }
+
+    void add(Operation operation) {
+        history.add(operation);
+    }
+
+    List<Operation> history() {
+        return history;
+    }
+
+    void onAcknowledged(TopicPartition partition, long endOffset) {
+        cluster.oracle.onAcknowledged(partition, endOffset);
+        acknowledgedEnds.merge(partition, endOffset, Math::max);
+    }
+
+    /** Returns the offset after the last acknowledged record. */
+    long acknowledgedEnd(TopicPartition partition) {
+        return acknowledgedEnds.getOrDefault(partition, 0L);
+    }
+
+    /** Registers an activity that must succeed again after the faults. */
+    void expect(String activity) {
+        lastSuccessMs.putIfAbsent(activity, -1L);
+    }
+
+    void onSuccess(String activity) {
+        lastSuccessMs.put(activity, nowMs());
+        cluster.count(activity);
+    }
+
+    /** Returns the activities that have not succeeded since then. */
+    List<String> stalledSince(long sinceMs) {
+        return lastSuccessMs.entrySet().stream()
+                .filter(activity -> activity.getValue() < sinceMs)
+                .map(activity -> "no " + activity.getKey() + " since " + activity.getValue() + " ms")
+                .toList();
+    }
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation.platform;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.Handle;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+
+/**
+ * Loads a copy of Tailrace's classes for the simulation, so production code needs no switch for it. It redirects calls
+ * to the methods that are marked with {@link Replaces}. Hash tables keep their insertion order, because the order of
+ * identity hashes differs from run to run.
+ */
+public final class RewritingLoader extends ClassLoader {
+
+    private static final String STAND_INS = Type.getInternalName(StandIns.class);
+
+    private static final Map<String, String> SUBCLASSES = Map.of(
+            "java/util/HashMap", "java/util/LinkedHashMap",
+            "java/util/HashSet", "java/util/LinkedHashSet",
+            "java/security/SecureRandom", Type.getInternalName(StandIns.SeededRandom.class));
+
+    /** @param descriptor includes the receiver */
+    private record Call(String caller, String owner, String name, String descriptor) {}
+
+    private final Set<String> shared;
+
+    /** The class that has the replacement for each call. */
+    private final Map<Call, String> replacements = new HashMap<>();
+
+    /**
+     * @param shared the classes that the caller and the simulation exchange
+     * @param hooks the classes with replacements, in addition to the {@link StandIns}
+     */
+    public RewritingLoader(List<Class<?>> shared, List<Class<?>> hooks) {
+        super(RewritingLoader.class.getClassLoader());
+        this.shared = shared.stream().map(Class::getName).collect(Collectors.toSet());
+        Stream.concat(Stream.of(StandIns.class), hooks.stream())
+                .flatMap(type -> Stream.of(type.getMethods()))
+                .filter(method -> method.isAnnotationPresent(Replaces.class))
+                .forEach(this::addReplacement);
+    }
+
+    private void addReplacement(Method method) {
+        Replaces replaces = method.getAnnotation(Replaces.class);
+        for (String caller : replaces.in()) {
+            Call call = new Call(
+                    caller, Type.getInternalName(replaces.value()), method.getName(), Type.getMethodDescriptor(method));
+            if (replacements.put(call, Type.getInternalName(method.getDeclaringClass())) != null) {
+                throw new IllegalArgumentException(call + " is replaced twice");
+            }
+        }
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        if (!name.startsWith("io.tailrace.") || shared.contains(name)) {
+            return super.loadClass(name, resolve);
+        }
+        synchronized (getClassLoadingLock(name)) {
+            Class<?> loaded = findLoadedClass(name);
+            return loaded != null ? loaded : findClass(name);
+        }
+    }
+
+    @Override
+    protected Class<?> findClass(String name) throws ClassNotFoundException {
+        String path = name.replace('.', '/');
+        try (InputStream file = getParent().getResourceAsStream(path + ".class")) {
+            if (file == null) {
+                throw new ClassNotFoundException(name);
+            }
+            byte[] original = file.readAllBytes();
+            byte[] code = path.startsWith(STAND_INS) ? original : rewrite(new ClassReader(original));
+            return defineClass(name, code, 0, code.length);
+        } catch (IOException e) {
+            throw new ClassNotFoundException(name, e);
+        }
+    }
+
+    private byte[] rewrite(ClassReader reader) {
+        String className = reader.getClassName().substring(reader.getClassName().lastIndexOf('/') + 1);
+        ClassWriter writer = new ClassWriter(0);
+        reader.accept(
+                new ClassVisitor(Opcodes.ASM9, writer) {
+                    @Override
+                    public MethodVisitor visitMethod(
+                            int access, String name, String descriptor, String signature, String[] exceptions) {
+                        return new Redirects(
+                                super.visitMethod(access, name, descriptor, signature, exceptions),
+                                List.of(className + '.' + name, className, ""),
+                                reader.getSuperName());
+                    }
+                },
+                0);
+        return writer.toByteArray();
+    }
+
+    private final class Redirects extends MethodVisitor {
+
+        private final List<String> callers;
+        private final String superclass;
+
+        /** @param callers the values of {@link Replaces#in} that select this method, the most specific first */
+        Redirects(MethodVisitor writer, List<String> callers, String superclass) {
+            super(Opcodes.ASM9, writer);
+            this.callers = callers;
+            this.superclass = superclass;
+        }
+
+        @Override
+        public void visitTypeInsn(int opcode, String type) {
+            super.visitTypeInsn(opcode, opcode == Opcodes.NEW ? instantiated(type) : type);
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            Handle replacement = replacement(opcode == Opcodes.INVOKESTATIC, owner, name, descriptor);
+            if (replacement != null) {
+                super.visitMethodInsn(Opcodes.INVOKESTATIC, replacement.getOwner(), name, replacement.getDesc(), false);
+            } else {
+                super.visitMethodInsn(
+                        opcode, name.equals("<init>") ? instantiated(owner) : owner, name, descriptor, isInterface);
+            }
+        }
+
+        /** Redirects method references, such as {@code System::nanoTime}. */
+        @Override
+        public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
+            Object[] redirected = Arrays.stream(arguments)
+                    .map(argument -> argument instanceof Handle handle ? redirect(handle) : argument)
+                    .toArray();
+            super.visitInvokeDynamicInsn(name, descriptor, bootstrap, redirected);
+        }
+
+        private Handle redirect(Handle it) {
+            if (it.getTag() == Opcodes.H_NEWINVOKESPECIAL) {
+                return new Handle(it.getTag(), instantiated(it.getOwner()), it.getName(), it.getDesc(), false);
+            }
+            Handle replacement =
+                    replacement(it.getTag() == Opcodes.H_INVOKESTATIC, it.getOwner(), it.getName(), it.getDesc());
+            return replacement == null ? it : replacement;
+        }
+
+        private String instantiated(String type) {
+            return type.equals(superclass) ? type : SUBCLASSES.getOrDefault(type, type);
+        }
+
+        /** Returns the method's replacement, or null if it has none. */
+        private Handle replacement(boolean isStatic, String owner, String name, String descriptor) {
+            String withReceiver = isStatic ? descriptor : "(L" + owner + ';' + descriptor.substring(1);
+            for (String caller : callers) {
+                String hooks = replacements.get(new Call(caller, owner, name, withReceiver));
+                if (hooks != null) {
+                    return new Handle(Opcodes.H_INVOKESTATIC, hooks, name, withReceiver, false);
+                }
+            }
+            return null;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation.platform;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Runs all events of a simulation on the calling thread, in the order of their simulated time.
+ *
+ * <p>A task runs without interruption, but {@linkplain #spend spends} simulated time while it computes or waits for a
+ * disk. Its thread is busy meanwhile, and whatever it submits takes effect at the time that it has reached.
+ */
+public final class Scheduler implements AutoCloseable {
+
+    /** The wall clock at the start of each simulation: 2026-01-01. */
+    private static final long EPOCH_MS = 1_767_225_600_000L;
+
+    private static final int MAX_LOG_LINES = 20_000;
+
+    private static volatile Scheduler active;
+
+    private record Event(long atNanos, long sequence, Runnable action) implements Comparable<Event> {
+        @Override
+        public int compareTo(Event other) {
+            return atNanos == other.atNanos
+                    ? Long.compare(sequence, other.sequence)
+                    : Long.compare(atNanos, other.atNanos);
+        }
+    }
+
+    private final Thread owner = Thread.currentThread();
+    private final PriorityQueue<Event> events = new PriorityQueue<>();
+    private final SplittableRandom seeds;
+    private final SplittableRandom noise;
+    private final Deque<String> log = new ArrayDeque<>();
+    private final List<String> violations = new CopyOnWriteArrayList<>();
+    private long nowNanos;
+    private long sequence;
+    private long trace;
+    private SimThread current;
+
+    /** Becomes the scheduler of the {@link StandIns} until it is closed. */
+    public Scheduler(long seed) {
+        seeds = new SplittableRandom(seed);
+        noise = seeds.split();
+        active = this;
+    }
+
+    static Scheduler active() {
+        return active;
+    }
+
+    /** Returns an independent source of randomness. */
+    public SplittableRandom newRandom() {
+        return seeds.split();
+    }
+
+    SplittableRandom noise() {
+        return noise;
+    }
+
+    public long nowNanos() {
+        return nowNanos;
+    }
+
+    /** Returns the time since the simulation began. */
+    public long nowMs() {
+        return nowNanos / 1_000_000;
+    }
+
+    /** Returns the system clock of the running process. */
+    public long wallClockMs() {
+        return EPOCH_MS + nowMs() + (current == null ? 0 : current.process().clockSkewMs());
+    }
+
+    /** Returns the simulated thread that is running, or null in an event of the network, a client or a fault. */
+    SimThread current() {
+        return current;
+    }
+
+    /** Returns the process whose code is running, or null if there is none or its thread has hung. */
+    public SimProcess currentProcess() {
+        return current == null || current.isHung() ? null : current.process();
+    }
+
+    void runAs(SimThread thread, Runnable task) {
+        current = thread;
+        try {
+            task.run();
+        } finally {
+            current = null;
+        }
+    }
+
+    void spend(long nanos) {
+        nowNanos += nanos;
+    }
+
+    public void afterNanos(long delayNanos, Runnable action) {
+        if (!Thread.currentThread().equals(owner)) {
+            violation("a real thread took part: " + Thread.currentThread().getName());
+        } else if (current == null || !current.isHung()) {
+            events.add(new Event(nowNanos + Math.clamp(delayNanos, 0, Long.MAX_VALUE / 2), sequence++, action));
+        }
+    }
+
+    public void afterMs(long delayMs, Runnable action) {
+        afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMs), action);
+    }
+
+    public Future<Void> sleep(long delayMs) {
+        Promise<Void> due = Promise.promise();
+        afterMs(delayMs, due::complete);
+        return due.future();
+    }
+
+    public void everyMs(long periodMs, Runnable action) {
+        afterMs(periodMs, () -> {
+            action.run();
+            everyMs(periodMs, action);
+        });
+    }
+
+    /** Runs events for the given time, or until the first violation. */
+    public void runFor(long durationMs) {
+        long endNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(durationMs);
+        while (violations.isEmpty() && !events.isEmpty() && events.peek().atNanos <= endNanos) {
+            Event next = events.remove();
+            nowNanos = next.atNanos;
+            trace = 31 * trace + nowNanos;
+            next.action.run();
+        }
+        nowNanos = endNanos;
+    }
+
+    /** Returns a hash of the times of all events so far. */
+    public long trace() {
+        return trace;
+    }
+
+    public long eventCount() {
+        return sequence;
+    }
+
+    public void log(String line) {
+        if (log.size() == MAX_LOG_LINES) {
+            log.removeFirst();
+        }
+        log.add(nowMs() + " ms "
+                + (current == null ? "" : "node " + current.process().host() + " ") + line);
+    }
+
+    public List<String> logLines() {
+        return List.copyOf(log);
+    }
+
+    /** Records a broken rule, which ends the simulation. */
+    public void violation(String description) {
+        violations.add(description + " (at " + nowMs() + " ms)");
+    }
+
+    /** Records an exception that only a bug can cause. */
+    public void violation(String description, Throwable cause) {
+        String stack = Arrays.stream(cause.getStackTrace())
+                .limit(12)
+                .map(frame -> "\n    at " + frame)
+                .collect(Collectors.joining());
+        violation(description + ": " + cause + stack);
+    }
+
+    public List<String> violations() {
+        return List.copyOf(violations);
+    }
+
+    @Override
+    public void close() {
+        events.clear();
+    }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation.platform;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.tailrace.broker.time.Workers;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.internal.FutureInternal;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.AbstractMap;
+import java.util.AbstractSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Replaces the calls by which the broker could see the real clock, real randomness or real threads. */
+public final class StandIns {
+
+    private StandIns() {}
+
+    @Replaces(System.class)
+    public static long currentTimeMillis() {
+        return Scheduler.active().wallClockMs();
+    }
+
+    @Replaces(System.class)
+    public static long nanoTime() {
+        return Scheduler.active().nowNanos();
+    }
+
+    @Replaces(Instant.class)
+    public static Instant now() {
+        return Instant.ofEpochMilli(currentTimeMillis());
+    }
+
+    /** Vert.x would run the timeout of a future without a context on a global thread. */
+    @Replaces(Future.class)
+    public static <T> Future<T> timeout(Future<T> future, long delay, TimeUnit unit) {
+        if (future instanceof FutureInternal<T> it && it.context() != null) {
+            return future.timeout(delay, unit);
+        }
+        Promise<T> first = Promise.promise();
+        future.onComplete(first::tryComplete, first::tryFail);
+        ScheduledFuture<?> unused = newLoop().schedule(() -> first.tryFail(new TimeoutException()), delay, unit);
+        return first.future();
+    }
+
+    /**
+     * Every context has its own simulated thread already. A worker context would add a queue that takes tasks at once,
+     * not at their simulated time.
+     */
+    @Replaces(DeploymentOptions.class)
+    public static DeploymentOptions setThreadingModel(DeploymentOptions options, ThreadingModel ignored) {
+        return options;
+    }
+
+    @Replaces(Workers.class)
+    public static ScheduledExecutorService scheduled(String name) {
+        return newLoop();
+    }
+
+    /** The submitter waits for its subtasks, so they run in its own task. */
+    @Replaces(Workers.class)
+    public static ExecutorService forSubtasks(String namePrefix, int maxThreads) {
+        return new SimEventLoop(Scheduler.active().current().process()) {
+            @Override
+            public void execute(Runnable task) {
+                task.run();
+            }
+        };
+    }
+
+    private static SimEventLoop newLoop() {
+        return new SimEventLoop(Scheduler.active().current().process());
+    }
+
+    @Replaces(Runtime.class)
+    public static long maxMemory(Runtime ignored) {
+        return 512 << 20;
+    }
+
+    @Replaces(Runtime.class)
+    public static int availableProcessors(Runtime ignored) {
+        return 2;
+    }
+
+    @Replaces(OperatingSystemMXBean.class)
+    public static double getCpuLoad(OperatingSystemMXBean ignored) {
+        return 0;
+    }
+
+    @Replaces(UUID.class)
+    public static UUID randomUUID() {
+        return new UUID(randomLong(), randomLong());
+    }
+
+    @Replaces(Uuid.class)
+    public static Uuid randomUuid() {
+        return new Uuid(randomLong() >>> 1, randomLong());
+    }
+
+    @Replaces(ThreadLocalRandom.class)
+    public static long nextLong(ThreadLocalRandom ignored) {
+        return randomLong();
+    }
+
+    private static long randomLong() {
+        return Scheduler.active().noise().nextLong();
+    }
+
+    /** Replaces {@link SecureRandom}. */
+    public static final class SeededRandom extends SecureRandom {
+        @Override
+        public void nextBytes(byte[] bytes) {
+            Scheduler.active().noise().nextBytes(bytes);
+        }
+    }
+
+    // The JDK's immutable sets and maps iterate in an order that changes with each JVM.
+
+    @Replaces(Set.class)
+    @SuppressWarnings("unchecked")
+    public static <E> Set<E> copyOf(Collection<? extends E> elements) {
+        return elements instanceof OrderedSet ? (Set<E>) elements : new OrderedSet<>(elements);
+    }
+
+    @Replaces(Map.class)
+    @SuppressWarnings("unchecked")
+    public static <K, V> Map<K, V> copyOf(Map<? extends K, ? extends V> entries) {
+        return entries instanceof OrderedMap ? (Map<K, V>) entries : new OrderedMap<>(entries);
+    }
+
+    private static final class OrderedSet<E> extends AbstractSet<E> {
+
+        private final Set<E> elements;
+
+        OrderedSet(Collection<? extends E> source) {
+            elements = Collections.unmodifiableSet(new LinkedHashSet<>(source));
+        }
+
+        @Override
+        public Iterator<E> iterator() {
+            return elements.iterator();
+        }
+
+        @Override
+        public int size() {
+            return elements.size();
+        }
+    }
+
+    private static final class OrderedMap<K, V> extends AbstractMap<K, V> {
+
+        private final Map<K, V> entries;
+
+        OrderedMap(Map<? extends K, ? extends V> source) {
+            entries = Collections.unmodifiableMap(new LinkedHashMap<>(source));
+        }
+
+        @Override
+        public V get(Object key) {
+            return entries.get(key);
+        }
+
+        @Override
+        public Set<Map.Entry<K, V>> entrySet() {
+            return entries.entrySet();
+        }
+    }
+
+    @Replaces(LoggerFactory.class)
+    public static Logger getLogger(Class<?> owner) {
+        return new SimLogger(owner.getSimpleName());
+    }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.simulation.platform;
+
+import io.tailrace.log.disk.Disk;
+import io.tailrace.log.disk.Disk.OpenMode;
+import io.tailrace.log.disk.DiskFile;
+import io.tailrace.log.disk.SimDisk;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/**
+ * A {@link SimDisk} with latency and limited bandwidth. Writes go to the page cache. A sync blocks its thread until the
+ * device has served all earlier syncs and written the file's dirty bytes.
+ */
+public final class TimedDisk implements Disk {
+
+    private final Scheduler scheduler;
+    private SimDisk disk = new SimDisk();
+    private long bytesPerSecond;
+    private long latencyNanos;
+    private long busyUntilNanos;
+    private long syncsUntilStall = Long.MAX_VALUE;
+
+    public TimedDisk(Scheduler scheduler, long bytesPerSecond, long latencyNanos) {
+        this.scheduler = scheduler;
+        setSpeed(bytesPerSecond, latencyNanos);
+    }
+
+    public void setSpeed(long bytesPerSecond, long latencyNanos) {
+        this.bytesPerSecond = bytesPerSecond;
+        this.latencyNanos = latencyNanos;
+    }
+
+    /** Returns the content, whose use takes no time. */
+    public SimDisk content() {
+        return disk;
+    }
+
+    /**
+     * Lets all but the next few syncs hang until {@link #losePower}. A task cannot be interrupted, so this is how the
+     * power fails in the middle of a sync.
+     */
+    public void stallAfter(int syncs) {
+        syncsUntilStall = syncs;
+    }
+
+    /** Drops a random part of the data that was not synced. */
+    public void losePower() {
+        disk = disk.afterCrash(new Random(scheduler.noise().nextLong()));
+        syncsUntilStall = Long.MAX_VALUE;
+        busyUntilNanos = 0;
+    }
+
+    private void awaitDevice(long bytes) {
+        if (syncsUntilStall-- <= 0) {
+            scheduler.current().hang();
+        }
+        requireRunning();
+        long nanos =
+                latencyNanos / 2 + scheduler.noise().nextLong(latencyNanos) + bytes * 1_000_000_000 / bytesPerSecond;
+        busyUntilNanos = Math.max(busyUntilNanos, scheduler.nowNanos()) + nanos;
+        scheduler.spend(busyUntilNanos - scheduler.nowNanos());
+    }
+
+    /** Keeps the rest of a hung thread's task from changing the disk. */
+    private SimDisk requireRunning() {
+        if (scheduler.current().isHung()) {
+            throw new IllegalStateException("the disk has stalled");
+        }
+        return disk;
+    }
+
+    @Override
+    public DiskFile open(Path file, OpenMode mode) {
+        return new TimedFile(requireRunning().open(file, mode));
+    }
+
+    @Override
+    public void createDirectories(Path directory) {
+        requireRunning().createDirectories(directory);
+    }
+
+    @Override
+    public void rename(Path source, Path target) {
+        requireRunning().rename(source, target);
+    }
+
+    @Override
+    public void syncDirectory(Path directory) {
+        awaitDevice(0);
+        disk.syncDirectory(directory);
+    }
+
+    @Override
+    public List<String> list(Path directory) {
+        return disk.list(directory);
+    }
+
+    @Override
+    public boolean delete(Path path) {
+        return requireRunning().delete(path);
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return disk.exists(path);
+    }
+
+    @Override
+    public long size(Path file) {
+        return disk.size(file);
+    }
+
+    @Override
+    public long modifiedMs(Path file) {
+        disk.allModifiedMs(scheduler.wallClockMs());
+        return disk.modifiedMs(file);
+    }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return disk.isDirectory(path);
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return Math.min(1L << 40, disk.usableBytes(directory));
+    }
+
+    private final class TimedFile implements DiskFile {
+
+        private final DiskFile file;
+        private long dirtyBytes;
+
+        TimedFile(DiskFile file) {
+            this.file = file;
+        }
+
+        @Override
+        public long size() {
+            return file.size();
+        }
+
+        @Override
+        public void write(ByteBuffer[] buffers, int count, long position) {
+            requireRunning();
+            for (int i = 0; i < count; i++) {
+                dirtyBytes += buffers[i].remaining();
+            }
+            file.write(buffers, count, position);
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) {
+            return file.read(target, position);
+        }
+
+        @Override
+        public void sync() {
+            awaitDevice(dirtyBytes);
+            dirtyBytes = 0;
+            file.sync();
+        }
+
+        @Override
+        public void truncate(long size) {
+            requireRunning();
+            file.truncate(size);
+        }
+
+        @Override
+        public Optional<FileChannel> channel() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void close() {
+            file.close();
+        }
+    }
+}
