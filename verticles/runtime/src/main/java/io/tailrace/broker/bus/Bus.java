@@ -33,24 +33,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Typed requests to the shards and the APIs of this process, over Vert.x's event bus.
+ * Sends typed requests to the shards and the APIs of this process, over Vert.x's event bus.
  *
- * <p>A request costs one thread hop there and one back. The reply does not use the bus's own mechanism, which would register a
- * handler and start a timer for each request. A {@link Call} carries the promise instead, and a shard's replies go back in one
- * task per turn ({@link Replies}).
+ * <p>A request costs one thread hop in each direction. Replies bypass the event bus, which would register a handler and
+ * start a timer for each request. A {@link Call} carries the promise instead, and a shard sends its replies in one task
+ * per turn ({@link Replies}).
  *
- * <p><b>Bounds.</b> At most {@link #MAX_IN_FLIGHT} requests wait at one shard; more fail at once with {@link BusException}. Their bytes are
- * bounded where they enter, by the listener.
+ * <p><b>Bounds.</b> At most {@link #MAX_IN_FLIGHT} requests wait at one shard; more fail at once with {@link
+ * BusException}. The listener bounds their bytes.
  *
- * <p><b>Deadlines</b> are part of the messages that can wait and are kept by the shard; see {@link LogRequest}.
+ * <p><b>Deadlines</b> are part of each message that can wait, and the shard enforces them; see {@link LogRequest}.
  *
- * <p>Safe from any thread. The future completes on the context that asked.
+ * <p>Thread-safe. Futures complete on the caller's context.
  */
 public final class Bus {
 
     private static final Logger LOG = LoggerFactory.getLogger(Bus.class);
 
-    /** Some requests for each of 10,000 connections. A request that waits costs about 200 bytes beside its records. */
+    /**
+     * Allows several requests for each of 10,000 connections. A waiting request costs about 200 bytes beside its
+     * records.
+     */
     static final int MAX_IN_FLIGHT = 1 << 16;
 
     private static final String LOGS = "log";
@@ -69,7 +72,7 @@ public final class Bus {
     private final Route[] shareShards;
     private final Route shareStates;
 
-    /** To be made once for each Vert.x instance. */
+    /** Create one for each Vert.x instance. */
     public Bus(Vertx vertx, int nodeId, int shardCount) {
         this.vertx = (VertxInternal) vertx;
         this.nodeId = nodeId;
@@ -93,87 +96,92 @@ public final class Bus {
         return routes;
     }
 
-    /** How many shards this node has: as many for groups as for logs. */
+    /** Returns the number of log shards, which is also the number of group shards. */
     public int shardCount() {
         return logShards.length;
     }
 
-    /** The log shard of a partition. */
+    /** Returns the log shard of a partition. */
     public int shardOf(PartitionKey partition) {
         return partition.shard(logShards.length);
     }
 
-    /** Asks the log shard of the partitions in the request, which must all be of that shard. Fails with {@link BusException} only. */
+    /** Sends a request to a log shard, which must own all its partitions. Fails with {@link BusException} only. */
     public <R> Future<R> ask(int shard, LogRequest<R> request) {
         return send(logShards[shard], request);
     }
 
-    /** Asks every log shard; the answers are in the order of the shards. Each fails with {@link BusException} only. */
+    /**
+     * Sends a request to every log shard, and returns the replies in shard order. Each fails with {@link BusException}
+     * only.
+     */
     public <R> List<Future<R>> askAll(LogRequest<R> request) {
         return IntStream.range(0, logShards.length)
                 .mapToObj(shard -> ask(shard, request))
                 .toList();
     }
 
-    /** Asks a group shard. Fails with {@link BusException} only. */
+    /** Sends a request to a group shard. Fails with {@link BusException} only. */
     public Future<GroupReply> askGroup(int shard, GroupCall request) {
         return send(groupShards[shard], request);
     }
 
-    /** Asks the Kafka APIs of this node. Fails with {@link BusException}, or as the API failed. */
+    /** Calls a Kafka API of this node. Fails with {@link BusException}, or with the handler's failure. */
     public Future<ApiMessage> askApi(ApiCall request) {
         return send(apis, request);
     }
 
-    /** The log shard of a partition of {@code __transaction_state}, which has its coordinator too. */
+    /**
+     * Returns the log shard of a partition of {@code __transaction_state}. The partition's coordinator runs there too.
+     */
     public int transactionShardOf(int partition) {
         return PartitionKey.shard(Topic.TRANSACTION_STATE_TOPIC_NAME, partition, logShards.length);
     }
 
-    /** Asks a transaction coordinator of this node. Fails with {@link BusException} only. */
+    /** Sends a request to a transaction coordinator of this node. Fails with {@link BusException} only. */
     public Future<TransactionReply> askTransaction(TransactionCall request) {
         return send(transactionShards[transactionShardOf(request.partition())], request);
     }
 
-    /** Asks the partitions that a share group reads on this node. Fails with {@link BusException} only. */
+    /** Sends a request to a share group's partitions on this node. Fails with {@link BusException} only. */
     public <R> Future<R> askShare(ShareCall<R> request) {
         return send(shareShards[Math.floorMod(request.groupId().hashCode(), shareShards.length)], request);
     }
 
-    /** Asks the coordinators of this node that keep the state of share groups. Fails with {@link BusException} only. */
+    /** Sends a request to this node's share coordinators. Fails with {@link BusException} only. */
     public Future<ShareStateAnswer> askShareState(ShareStateCall request) {
         return send(shareStates, request);
     }
 
-    /** Listens for a share of the share groups; called on the context that answers. */
+    /** Serves one shard of the share groups on the calling context. */
     public MessageConsumer<Call<ShareCall<?>>> serveShare(int shard, Consumer<Call<ShareCall<?>>> receiver) {
         return serve(Addresses.share(nodeId, shard), receiver);
     }
 
-    /** Listens as the coordinators that keep the state of share groups; called on the context that answers. */
+    /** Serves the share coordinators on the calling context. */
     public MessageConsumer<Call<ShareStateCall>> serveShareStates(Consumer<Call<ShareStateCall>> receiver) {
         return serve(Addresses.shareState(nodeId), receiver);
     }
 
-    /** Listens as the transaction coordinators of a log shard; called on the shard's own context. */
+    /** Serves the transaction coordinators of a log shard. Call this on the shard's context. */
     public MessageConsumer<Call<TransactionCall>> serveTransactions(
             int shard, Consumer<Call<TransactionCall>> receiver) {
         return serve(Addresses.transaction(nodeId, shard), receiver);
     }
 
-    /** Listens for calls of Kafka APIs; called on the context that answers. */
+    /** Serves the Kafka APIs on the calling context. */
     public MessageConsumer<Call<ApiCall>> serveApis(Consumer<Call<ApiCall>> receiver) {
         return serve(Addresses.api(nodeId), receiver);
     }
 
-    /** Listens as a log shard; called on the shard's own context. What works there too has its requests taken at once. */
+    /** Serves a log shard on the calling context. Requests from that same context are delivered synchronously. */
     public MessageConsumer<Call<LogRequest<?>>> serveLog(int shard, Consumer<Call<LogRequest<?>>> receiver) {
         MessageConsumer<Call<LogRequest<?>>> consumer = serve(Addresses.log(nodeId, shard), receiver);
-        logShards[shard].resident = new Resident(context(), consumer, receiver);
+        logShards[shard].localReceiver = new LocalReceiver(context(), consumer, receiver);
         return consumer;
     }
 
-    /** Listens as a group shard; called on the shard's own context. */
+    /** Serves a group shard on the calling context. */
     public MessageConsumer<Call<GroupCall>> serveGroup(int shard, Consumer<Call<GroupCall>> receiver) {
         return serve(Addresses.group(nodeId, shard), receiver);
     }
@@ -183,39 +191,40 @@ public final class Bus {
                 .setAddress(address)
                 .setLocalOnly(true)
                 .setMaxBufferedMessages(MAX_IN_FLIGHT);
-        return vertx.eventBus().consumer(options, message -> take(address, message.body(), receiver));
+        return vertx.eventBus().consumer(options, message -> deliver(address, message.body(), receiver));
     }
 
-    /**
-     * Vert.x drops exceptions of a message's receiver. Without this, the error would go unlogged and the caller would wait for
-     * ever.
-     */
-    private static <Q> void take(String address, Call<Q> call, Consumer<Call<Q>> receiver) {
+    /** Fails the call if the receiver throws. Vert.x would drop the exception, and the caller would wait for ever. */
+    private static <Q> void deliver(String address, Call<Q> call, Consumer<Call<Q>> receiver) {
         try {
             receiver.accept(call);
         } catch (RuntimeException bug) {
-            LOG.error("{} cannot take {}", address, call.request().getClass().getSimpleName(), bug);
-            call.asker().emit(bug, call::fail);
+            LOG.error(
+                    "{} failed to handle {}", address, call.request().getClass().getSimpleName(), bug);
+            call.caller().emit(bug, call::fail);
         }
     }
 
-    @SuppressWarnings("unchecked") // the request names the type of its reply, and the shard keeps to it
+    @SuppressWarnings("unchecked") // the request declares its reply type, and the shard returns that type
     private <R> Future<R> send(Route route, Object request) {
         if (route.inFlight.incrementAndGet() > MAX_IN_FLIGHT) {
             route.inFlight.decrementAndGet();
             return Future.failedFuture(BusException.overloaded(route.address, MAX_IN_FLIGHT));
         }
         Call<?> call = new Call<>(request, context(), route.inFlight);
-        Resident resident = route.resident;
-        if (resident != null && resident.isAsking(call)) {
-            take(route.address, (Call<LogRequest<?>>) call, resident.receiver);
+        LocalReceiver localReceiver = route.localReceiver;
+        if (localReceiver != null && localReceiver.isCaller(call)) {
+            deliver(route.address, (Call<LogRequest<?>>) call, localReceiver.receiver);
         } else {
             route.sender.write(call).onFailure(lost -> call.fail(BusException.unreachable(route.address)));
         }
         return (Future<R>) call.answer().future();
     }
 
-    /** Vert.x makes a copy of the context for each message; as an asker they are one, so that its answers come in one task. */
+    /**
+     * Returns the caller's context. Vert.x duplicates it for each message; unwrapping lets all its replies share one
+     * task.
+     */
     private ContextInternal context() {
         return vertx.getOrCreateContext().unwrap();
     }
@@ -225,7 +234,7 @@ public final class Bus {
         private final String address;
         private final MessageProducer<Call<?>> sender;
         private final AtomicInteger inFlight = new AtomicInteger();
-        private volatile @Nullable Resident resident;
+        private volatile @Nullable LocalReceiver localReceiver;
 
         Route(String address, MessageProducer<Call<?>> sender) {
             this.address = address;
@@ -233,14 +242,14 @@ public final class Bus {
         }
     }
 
-    /** The receiver at the end of a route, for callers on its own context. */
-    private record Resident(
+    /** The receiver of a route. Callers on its own context invoke it directly. */
+    private record LocalReceiver(
             ContextInternal context,
             MessageConsumer<Call<LogRequest<?>>> consumer,
             Consumer<Call<LogRequest<?>>> receiver) {
 
-        boolean isAsking(Call<?> call) {
-            return call.asker() == context && consumer.isRegistered();
+        boolean isCaller(Call<?> call) {
+            return call.caller() == context && consumer.isRegistered();
         }
     }
 }

@@ -4,8 +4,9 @@ package io.tailrace.broker.bus;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Why a request on the bus got no answer. Clients get NOT_LEADER_OR_FOLLOWER for each partition of the request: of the retriable codes, only
- * this one is retried by producers and consumers alike. Carries no stack trace: it is an outcome of the environment, not a bug.
+ * Reports that a request on the bus got no reply. Clients get NOT_LEADER_OR_FOLLOWER for each partition of the request,
+ * because that is the only code which both producers and consumers retry. The exception is expected, so it has no stack
+ * trace.
  */
 public final class BusException extends RuntimeException {
 
@@ -17,20 +18,20 @@ public final class BusException extends RuntimeException {
 
     /** The address has no receiver: a shard is starting or stopping, or a node has left. */
     static BusException unreachable(String address) {
-        return new BusException("nobody answers at " + address);
+        return new BusException("no receiver at " + address);
     }
 
-    /** Too many requests wait at the address already. */
+    /** The address has reached its limit of waiting requests. */
     static BusException overloaded(String address, int limit) {
-        return new BusException(limit + " requests wait at " + address + " already");
+        return new BusException("too many requests wait at " + address + ": the limit is " + limit);
     }
 
-    /** The code for the client, for each partition of the request. */
+    /** Returns the error that the client gets for each partition of the request. */
     public Errors error() {
         return ERROR;
     }
 
-    /** The code for whatever made a request fail; UNKNOWN_SERVER_ERROR if it is not the bus's. */
+    /** Returns the client's error for a failed request. An unexpected exception maps to UNKNOWN_SERVER_ERROR. */
     public static Errors errorOf(Throwable failure) {
         return failure instanceof BusException ? ERROR : Errors.forException(failure);
     }

@@ -10,45 +10,45 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request on the local event bus, together with the promise for its reply. It travels by reference. The receiver answers through {@link
- * Replies}.
+ * A request on the local event bus, with the promise for its reply. It is passed by reference. The receiver replies
+ * through {@link Replies}.
  *
  * @param <Q> the sealed family of the request
  */
 public final class Call<Q> {
 
     private final Q request;
-    private final ContextInternal asker;
+    private final ContextInternal caller;
     private final AtomicInteger inFlight;
 
     /** Bound to the caller's context: without a context, Vert.x drops the exceptions of listeners. */
     private final Promise<Object> answer;
 
-    /** Set by the receiver, read on the asker's context after the hand-over. */
+    /** Set by the receiver, and read on the caller's context after the hand-over. */
     private @Nullable Object reply;
 
     private @Nullable Throwable failure;
 
-    Call(Q request, ContextInternal asker, AtomicInteger inFlight) {
+    Call(Q request, ContextInternal caller, AtomicInteger inFlight) {
         this.request = request;
-        this.asker = asker;
+        this.caller = caller;
         this.inFlight = inFlight;
-        this.answer = asker.promise();
+        this.answer = caller.promise();
     }
 
     public Q request() {
         return request;
     }
 
-    ContextInternal asker() {
-        return asker;
+    ContextInternal caller() {
+        return caller;
     }
 
     Promise<Object> answer() {
         return answer;
     }
 
-    /** On the asker's context. */
+    /** Call this on the caller's context. */
     void fail(Throwable cause) {
         if (answer.tryFail(cause)) {
             inFlight.decrementAndGet();
@@ -63,7 +63,7 @@ public final class Call<Q> {
 
         private List<Call<?>> decided = new ArrayList<>();
 
-        /** Answers a call, once. The reply leaves with the next {@link #flush}. */
+        /** Replies to a call. Call this once per call; the next {@link #flush} sends the reply. */
         public void reply(Call<?> call, Object outcome) {
             call.reply = outcome;
             decided.add(call);
@@ -80,11 +80,11 @@ public final class Call<Q> {
             while (!decided.isEmpty()) {
                 List<Call<?>> batch = decided;
                 decided = new ArrayList<>();
-                ContextInternal asker = batch.get(0).asker;
-                batch.removeIf(call -> call.asker != asker && decided.add(call));
+                ContextInternal caller = batch.get(0).caller;
+                batch.removeIf(call -> call.caller != caller && decided.add(call));
                 // Not execute(): a worker thread would run without its context, and get a new one for its next call.
                 try {
-                    asker.emit(batch, Replies::deliver);
+                    caller.emit(batch, Replies::deliver);
                 } catch (RejectedExecutionException closed) {
                     batch.forEach(call -> call.inFlight.decrementAndGet());
                 }

@@ -19,10 +19,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one fetch on several shards. Each gets its partitions, and all share one threshold for {@code min.bytes} and one budget
- * for {@code max.bytes}. When one shard replies, the others stop waiting.
+ * Runs one fetch on several shards. Each gets its partitions, and all share one threshold for {@code min.bytes} and one
+ * budget for {@code max.bytes}. When one shard replies, the others stop waiting.
  *
- * <p>Belongs to the event loop of the request, on which all answers arrive.
+ * <p>Confined to the event loop of the request, on which all replies arrive.
  */
 public final class FetchExchange {
 
@@ -33,28 +33,28 @@ public final class FetchExchange {
     private final Read.Result[] results;
     private final ShardSplit<Read.Part, Integer> split;
 
-    /** By shard: whether its read needs no release, since it was answered or released. */
+    /** True for each shard whose read has been answered or released. */
     private final boolean[] released;
 
     private final Read.@Nullable Follower follower;
     private final Promise<Read.Result[]> done = Promise.promise();
     private final Promise<Void> settled = Promise.promise();
     private ReadGate gate = new ReadGate(0);
-    private final List<Read.Part> told = new ArrayList<>();
-    private final List<Read.Result> news = new ArrayList<>();
+    private final List<Read.Part> changedParts = new ArrayList<>();
+    private final List<Read.Result> changedResults = new ArrayList<>();
     private boolean isSessionKnown = true;
     private boolean refusedAny;
     private boolean anyReplica;
     private int waiting;
 
-    /** Reads and releases without an answer so far. */
-    private int unanswered;
+    /** The number of reads and releases in flight. */
+    private int inFlight;
 
     public FetchExchange(Bus bus, Isolation isolation, long deadlineMs, int maxBytes, int partitionCount) {
         this(bus, isolation, deadlineMs, maxBytes, partitionCount, null);
     }
 
-    /** @param follower the replica that fetches; null for a consumer */
+    /** @param follower the fetching replica; null for a consumer */
     public FetchExchange(
             Bus bus,
             Isolation isolation,
@@ -77,7 +77,7 @@ public final class FetchExchange {
         anyReplica = true;
     }
 
-    /** A partition that is not asked for; its reader shall hear so at once. */
+    /** Rejects a partition without reading it. The fetch then returns without waiting. */
     public void refuse(int index, Errors error) {
         results[index] = Read.Result.refused(error);
         refusedAny = true;
@@ -87,7 +87,7 @@ public final class FetchExchange {
         split.add(part.partition(), part, index);
     }
 
-    /** The results, in the order of the partitions. Never fails. */
+    /** Runs the fetch, and returns the results in partition order. Never fails. */
     public Future<Read.Result[]> run(int minBytes) {
         gate = new ReadGate(refusedAny ? 0 : minBytes);
         if (isInSession()) {
@@ -103,10 +103,10 @@ public final class FetchExchange {
             ask(shard.number(), read, answer -> {
                 released[shard.number()] = true;
                 if (isInSession()) {
-                    take(answer.succeeded() ? answer.result() : Read.Reply.unknownSession());
+                    addChanges(answer.succeeded() ? answer.result() : Read.Reply.unknownSession());
                 } else {
                     shard.fill(
-                            answer.succeeded() ? answer.result().results() : lost(shard, answer.cause()),
+                            answer.succeeded() ? answer.result().results() : failAll(shard, answer.cause()),
                             (index, result) -> results[index] = result);
                 }
                 onAnswer();
@@ -119,43 +119,49 @@ public final class FetchExchange {
         return follower != null && follower.fetch() != null;
     }
 
-    private void take(Read.Reply reply) {
+    private void addChanges(Read.Reply reply) {
         if (reply.told() == null) {
             isSessionKnown = false;
             gate.open();
         } else {
-            told.addAll(reply.told());
-            news.addAll(reply.results());
+            changedParts.addAll(reply.told());
+            changedResults.addAll(reply.results());
         }
     }
 
-    /** In a session, once there are results: whether every shard knows it. */
+    /** Returns true if every shard knows the fetch session. Valid once {@link #run} has completed. */
     public boolean isSessionKnown() {
         return isSessionKnown;
     }
 
-    /** In a session, once there are results: the partitions of which the shards have something new. The results themselves are of those {@link #refuse refused}. */
+    /**
+     * Returns the partitions of a fetch session that have changed. In a session, the result of {@link #run} holds only
+     * the {@linkplain #refuse rejected} partitions.
+     */
     public List<Read.Part> told() {
-        return told;
+        return changedParts;
     }
 
-    /** What is new, for each part in {@link #told}. */
+    /** Returns the result for each of the {@link #told}. */
     public List<Read.Result> news() {
-        return news;
+        return changedResults;
     }
 
-    /** A shard that cannot be reached may fail before the others are asked: these are not to wait then. */
-    private List<Read.Result> lost(Shard<Read.Part, Integer> shard, Throwable cause) {
+    /** Opens the gate, because an unreachable shard may fail before the other shards have got their reads. */
+    private List<Read.Result> failAll(Shard<Read.Part, Integer> shard, Throwable cause) {
         gate.open();
         return Collections.nCopies(shard.parts().size(), Read.Result.refused(BusException.errorOf(cause)));
     }
 
-    /** Done when nothing is to come from any shard any more, which may be a little after the results: a context that ends has to wait for it. */
+    /**
+     * Completes when all shards have replied, which may be after the results. A context must wait for this before it
+     * closes.
+     */
     public Future<Void> settled() {
         return settled.future();
     }
 
-    /** After {@link #run}: ends the long poll, so the fetch returns the available records. */
+    /** Ends the long poll, so the fetch returns the available records. Call this after {@link #run}. */
     public void endWaiting() {
         release();
     }
@@ -173,18 +179,18 @@ public final class FetchExchange {
         for (Shard<Read.Part, Integer> shard : split.shards()) {
             if (!released[shard.number()]) {
                 released[shard.number()] = true;
-                // A shard that cannot be reached answers its read with that failure.
+                // If the shard is unreachable, its read fails too, so the reply can be ignored.
                 ask(shard.number(), new ReleaseRead(gate), answer -> {});
             }
         }
     }
 
-    private <R> void ask(int shard, LogRequest<R> request, Consumer<AsyncResult<R>> taker) {
-        unanswered++;
+    private <R> void ask(int shard, LogRequest<R> request, Consumer<AsyncResult<R>> listener) {
+        inFlight++;
         bus.ask(shard, request).onComplete(answer -> {
-            taker.accept(answer);
-            unanswered--;
-            if (waiting == 0 && unanswered == 0) {
+            listener.accept(answer);
+            inFlight--;
+            if (waiting == 0 && inFlight == 0) {
                 settled.complete();
             }
         });

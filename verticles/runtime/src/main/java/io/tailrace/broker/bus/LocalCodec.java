@@ -5,8 +5,8 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.MessageCodec;
 
 /**
- * Hands a local message over as the instance it is. There is one codec per address family; a family that also travels between nodes gets a
- * codec of its own with a binary form.
+ * Passes local messages by reference. Each address family has one codec. Messages between nodes use {@link
+ * RecordCodec}.
  */
 record LocalCodec(String family) implements MessageCodec<Call<?>, Call<?>> {
 

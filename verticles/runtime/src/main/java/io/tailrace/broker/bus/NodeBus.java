@@ -10,11 +10,11 @@ import io.vertx.core.internal.PromiseInternal;
 import io.vertx.core.internal.VertxInternal;
 
 /**
- * Sends messages to other nodes over the Vert.x event bus. The first message to a node opens a connection, which belongs to the
- * sender's context. A worker's thread ends with its verticle, and the bus would then fail to report the connection's end to it.
- * So messages of workers are sent from an event loop.
+ * Sends messages to other nodes over the Vert.x event bus. The first message to a node opens a connection, which
+ * belongs to the sender's context. A worker's thread ends with its verticle, and the bus would then fail to report the
+ * connection's end to it. So messages of workers are sent from an event loop.
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class NodeBus {
 
@@ -26,23 +26,23 @@ public final class NodeBus {
         this.loop = this.vertx.createEventLoopContext();
     }
 
-    /** @return the answer, on the calling context; fails as the bus does */
-    public <T> Future<Message<T>> ask(String address, Object question, DeliveryOptions options) {
+    /** Sends a request. The reply, or the event bus's failure, arrives on the calling context. */
+    public <T> Future<Message<T>> ask(String address, Object request, DeliveryOptions options) {
         ContextInternal caller = vertx.getOrCreateContext();
         if (caller.isEventLoopContext()) {
-            return vertx.eventBus().request(address, question, options);
+            return vertx.eventBus().request(address, request, options);
         }
         PromiseInternal<Message<T>> answer = caller.promise();
         loop.runOnContext(
-                any -> vertx.eventBus().<T>request(address, question, options).onComplete(answer));
+                any -> vertx.eventBus().<T>request(address, request, options).onComplete(answer));
         return answer.future();
     }
 
-    public void answer(Message<?> question, Object answer, DeliveryOptions options) {
+    public void answer(Message<?> request, Object answer, DeliveryOptions options) {
         if (vertx.getOrCreateContext().isEventLoopContext()) {
-            question.reply(answer, options);
+            request.reply(answer, options);
         } else {
-            loop.runOnContext(any -> question.reply(answer, options));
+            loop.runOnContext(any -> request.reply(answer, options));
         }
     }
 }

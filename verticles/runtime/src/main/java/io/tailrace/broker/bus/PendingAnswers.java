@@ -9,20 +9,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a verticle still waits for. A verticle with a thread of its own has to stay until nothing can come any more: Vert.x ends the thread
- * with it, and an answer that comes later is an uncaught exception in whatever thread brings it.
+ * Tracks the replies that a verticle waits for. A verticle with its own thread must not stop before they have arrived:
+ * Vert.x ends the thread, and a later reply causes an uncaught exception in the thread that delivers it.
  *
- * <p>Owned by the verticle's context.
+ * <p>Confined to the verticle's context.
  */
 public final class PendingAnswers {
 
     private final Set<Future<?>> pending = new HashSet<>();
 
     /**
-     * Counts an answer as pending until it is there.
+     * Tracks a future until it completes, and returns it.
      *
-     * @param answer completes on this context
-     * @return the answer
+     * @param answer must complete on this context
      */
     public <T> Future<T> await(Future<T> answer) {
         if (!answer.isComplete()) {
@@ -33,13 +32,12 @@ public final class PendingAnswers {
     }
 
     /**
-     * For {@code stop()}, when nothing new can begin except by an answer or by a task that the context has already.
-     *
-     * @return done when all answers are there and the context has done what it had; never fails
+     * Completes when all tracked futures have completed and the context has run its queued tasks. Never fails. Call
+     * this from {@code stop()}, when the verticle accepts no new requests.
      */
     public Future<Void> settled(Context context) {
         Promise<Void> settled = Promise.promise();
-        context.runOnContext(behindTheRest -> {
+        context.runOnContext(afterQueuedTasks -> {
             if (pending.isEmpty()) {
                 settled.complete();
             } else {

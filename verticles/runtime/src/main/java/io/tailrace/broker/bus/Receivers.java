@@ -6,7 +6,7 @@ import io.vertx.core.eventbus.Message;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** For messages between nodes that are answered by Vert.x's own replies. */
+/** Wraps the receivers of messages between nodes, which use Vert.x's own replies. */
 public final class Receivers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Receivers.class);
@@ -22,7 +22,7 @@ public final class Receivers {
             try {
                 receiver.handle(message);
             } catch (RuntimeException bug) {
-                LOG.error("{} cannot take {}", message.address(), message.body(), bug);
+                LOG.error("{} failed to handle {}", message.address(), message.body(), bug);
                 message.fail(0, bug.toString());
             }
         };

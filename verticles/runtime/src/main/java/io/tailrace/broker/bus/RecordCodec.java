@@ -5,8 +5,8 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.MessageCodec;
 
 /**
- * A codec of the event bus for one family of records: hands them over as the instances they are within a process, and as {@link RecordWire}'s bytes
- * to another.
+ * An event bus codec for one family of records. It passes them by reference within a process, and encodes them with
+ * {@link RecordWire} for other nodes.
  *
  * @param <T> the sealed interface of the family
  */
@@ -15,7 +15,7 @@ public final class RecordCodec<T> implements MessageCodec<T, T> {
     private final Class<T> type;
     private final String name;
 
-    /** @param name as messages name their codec; the same on every node */
+    /** @param name the codec's name in messages, which must be the same on every node */
     public RecordCodec(Class<T> type, String name) {
         this.type = type;
         this.name = name;
@@ -24,7 +24,7 @@ public final class RecordCodec<T> implements MessageCodec<T, T> {
     @Override
     public void encodeToWire(Buffer buffer, T message) {
         int start = buffer.length();
-        buffer.appendInt(0); // its length, when that is known
+        buffer.appendInt(0); // placeholder for the length
         RecordWire.write(type, message, buffer);
         buffer.setInt(start, buffer.length() - start - Integer.BYTES);
     }

@@ -50,10 +50,10 @@ public final class RecordWire {
 
     private static final Map<Type, List<Type>> ARGUMENTS = new ConcurrentHashMap<>();
 
-    /** By sealed interface, then by simple name; nothing of a type that is not sealed. */
+    /** The permitted subclasses of each type, by simple name. Empty for a type that is not sealed. */
     private static final Map<Class<?>, Map<String, Class<?>>> PERMITTED = new ConcurrentHashMap<>();
 
-    /** By enum, then by name. */
+    /** The constants of each enum, by name. */
     private static final Map<Class<?>, Map<String, Object>> CONSTANTS = new ConcurrentHashMap<>();
 
     private RecordWire() {}
@@ -64,15 +64,15 @@ public final class RecordWire {
     }
 
     /**
-     * Reads what {@link #write} wrote.
+     * Reads a value that {@link #write} has encoded.
      *
-     * @throws IllegalArgumentException if the bytes are not such a value
+     * @throws IllegalArgumentException if the bytes are not a valid value
      */
     public static <T> T read(Class<T> type, Buffer in, int position) {
         try {
             return type.cast(new Reader(in, position, in.length()).value(type));
         } catch (IndexOutOfBoundsException e) {
-            throw new IllegalArgumentException("a message of type " + type.getSimpleName() + " is cut short", e);
+            throw new IllegalArgumentException("a message of type " + type.getSimpleName() + " is truncated", e);
         }
     }
 
@@ -123,7 +123,7 @@ public final class RecordWire {
 
     private static void writeRecord(Class<?> type, Object value, Buffer out) {
         int start = out.length();
-        out.appendInt(0); // its length, when that is known
+        out.appendInt(0); // placeholder for the length
         for (Part part : shape(type).parts()) {
             try {
                 writeValue(part.type(), part.accessor().invoke(value), out);
@@ -146,7 +146,7 @@ public final class RecordWire {
 
     private static Shape shapeOf(Class<?> type) {
         if (!type.isRecord()) {
-            throw new IllegalStateException(type + " has no form on the wire");
+            throw new IllegalStateException(type + " cannot be encoded");
         }
         RecordComponent[] components = type.getRecordComponents();
         try {
@@ -159,11 +159,11 @@ public final class RecordWire {
                     .toList();
             return new Shape(parts, constructor);
         } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("a record without its constructor: " + type, e);
+            throw new IllegalStateException("no canonical constructor: " + type, e);
         }
     }
 
-    /** The JVM's own answer makes a list of all subclasses each time. */
+    /** Uses the cache, because {@link Class#isSealed} builds the list of subclasses on each call. */
     private static boolean isSealed(Class<?> type) {
         return Modifier.isAbstract(type.getModifiers())
                 && !PERMITTED.computeIfAbsent(type, RecordWire::permittedBy).isEmpty();
@@ -191,7 +191,7 @@ public final class RecordWire {
                 .get(index);
     }
 
-    /** Goes over the bytes once; never makes room for more than there is left. */
+    /** Decodes in one pass. It never allocates more elements than there are bytes left. */
     private static final class Reader {
 
         private final Buffer in;
@@ -290,7 +290,7 @@ public final class RecordWire {
             try {
                 return shape.constructor().newInstance(values);
             } catch (InstantiationException | IllegalAccessException e) {
-                throw new IllegalStateException("cannot make a " + type, e);
+                throw new IllegalStateException("cannot create a " + type, e);
             } catch (InvocationTargetException e) {
                 throw new IllegalArgumentException("not a " + type.getSimpleName(), e.getCause());
             }
@@ -338,7 +338,7 @@ public final class RecordWire {
             return new String(in.getBytes(position - length, position), StandardCharsets.UTF_8);
         }
 
-        /** A count of things of a byte or more each. */
+        /** Reads a count or a length. Each element takes at least one byte, so it cannot exceed the remaining bytes. */
         private int count() {
             position += Integer.BYTES;
             check();
@@ -352,7 +352,7 @@ public final class RecordWire {
 
         private void check() {
             if (position > end) {
-                throw new IllegalArgumentException("a message is cut short");
+                throw new IllegalArgumentException("the message is truncated");
             }
         }
     }

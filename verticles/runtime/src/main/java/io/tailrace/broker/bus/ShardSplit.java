@@ -12,24 +12,25 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a request about many partitions by shard, and brings each result to the answer that waits for it. For one request, on one event
- * loop.
+ * Splits a request for many partitions by shard, and passes each result to its part of the response. An instance serves
+ * one request, on one event loop.
  *
- * <p>{@link #ask} serves requests that each shard gets once and answers once; {@link #askEach} and {@link #shards} serve the others.
+ * <p>Use {@link #ask} if each shard gets one request and replies once. Otherwise use {@link #askEach} or {@link
+ * #shards}.
  *
- * @param <P> what a shard is asked about one partition
- * @param <A> where the result of one partition goes
+ * @param <P> the request for one partition
+ * @param <A> the destination of one partition's result
  */
 public final class ShardSplit<P, A> {
 
     /**
-     * What goes to one shard with one message.
+     * The parts that go to one shard in one message.
      *
-     * @param parts one for each answer, in the same order; both lists may be changed before the shard is asked
+     * @param parts one for each answer, in the same order; both lists may be changed before the request is sent
      */
     public record Shard<P, A>(int number, List<P> parts, List<A> answers) {
 
-        /** Brings the results, which are in the order of the parts, to their answers. */
+        /** Passes each result to its answer. The results are in the order of the parts. */
         public <T> void fill(List<T> results, BiConsumer<A, T> fill) {
             for (int i = 0; i < results.size(); i++) {
                 fill.accept(answers.get(i), results.get(i));
@@ -38,9 +39,9 @@ public final class ShardSplit<P, A> {
     }
 
     private final Bus bus;
-    private final int mostParts;
+    private final int maxParts;
 
-    /** By number, the last one where there are several; null for a shard that has no part. */
+    /** The latest message of each shard, by shard number; null for a shard without parts. */
     private final @Nullable Shard<P, A>[] byNumber;
 
     private final List<Shard<P, A>> shards = new ArrayList<>(1);
@@ -49,18 +50,20 @@ public final class ShardSplit<P, A> {
         this(bus, Integer.MAX_VALUE);
     }
 
-    /** @param mostParts a shard is given more parts than this with several messages, one after the other, so that it can take a breath between them */
-    @SuppressWarnings({"unchecked", "rawtypes"}) // an array of a generic type
-    public ShardSplit(Bus bus, int mostParts) {
+    /**
+     * @param maxParts the maximum number of parts in one message, so that a shard can serve other requests in between
+     */
+    @SuppressWarnings({"unchecked", "rawtypes"}) // generic array creation
+    public ShardSplit(Bus bus, int maxParts) {
         this.bus = bus;
-        this.mostParts = mostParts;
+        this.maxParts = maxParts;
         this.byNumber = new Shard[bus.shardCount()];
     }
 
     public void add(PartitionKey partition, P part, A answer) {
         int number = bus.shardOf(partition);
         Shard<P, A> shard = byNumber[number];
-        if (shard == null || shard.parts.size() == mostParts) {
+        if (shard == null || shard.parts.size() == maxParts) {
             shard = new Shard<>(number, new ArrayList<>(), new ArrayList<>());
             byNumber[number] = shard;
             shards.add(shard);
@@ -69,7 +72,7 @@ public final class ShardSplit<P, A> {
         shard.answers.add(answer);
     }
 
-    /** Has every shard asked, also those without a part. */
+    /** Adds an empty message for each shard that has no part. */
     public void addAllShards() {
         for (int number = 0; number < byNumber.length; number++) {
             if (byNumber[number] == null) {
@@ -80,12 +83,12 @@ public final class ShardSplit<P, A> {
         }
     }
 
-    /** The shards that have a part; one comes again if it has too many for one message. */
+    /** Returns the messages. A shard occurs more than once if its parts exceed one message. */
     public List<Shard<P, A>> shards() {
         return shards;
     }
 
-    /** Done when what is asked of each shard is done; fails if one fails. */
+    /** Sends all messages. Completes when all have succeeded, and fails if one fails. */
     public Future<?> askEach(Function<Shard<P, A>, Future<?>> ask) {
         if (shards.size() == 1) {
             return ask.apply(shards.get(0));
@@ -98,13 +101,13 @@ public final class ShardSplit<P, A> {
     }
 
     /**
-     * Asks every shard that has a part.
+     * Sends a request to every shard that has a part.
      *
-     * @param request makes a shard's request of its parts
-     * @param results the results in a reply, one per part, in order
-     * @param fill brings a result to its answer
-     * @param refuse brings an error to an answer, if the shard could not be reached
-     * @return done when all answers are filled in; never fails
+     * @param request creates a shard's request from its parts
+     * @param results extracts the results from a reply, one per part and in order
+     * @param fill stores a result in its answer
+     * @param refuse stores an error in an answer, if the shard is unreachable
+     * @return a future that completes when all answers are filled in, and never fails
      */
     public <R, T> Future<?> ask(
             Function<List<P>, LogRequest<R>> request,

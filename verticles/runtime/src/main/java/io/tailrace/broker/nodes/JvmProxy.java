@@ -18,7 +18,10 @@ import java.util.regex.Pattern;
  */
 public final class JvmProxy {
 
-    /** Services on the machine's own link hand out its credentials. A proxy must not see these, and would reach its own service. */
+    /**
+     * Link-local services issue the machine's credentials. A proxy must not see these, and would reach its own
+     * machine's service.
+     */
     private static final Pattern LINK_LOCAL = Pattern.compile("169\\.254\\.\\d+\\.\\d+|\\[(?i:fd00:ec2|fe80):.*");
 
     private JvmProxy() {}

@@ -12,13 +12,13 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Kafka's APIs of any node of the cluster, for other parts of this one. Safe from any thread; answers come on the context that asked. */
+/** Calls the Kafka APIs of any node of the cluster. Thread-safe; futures complete on the caller's context. */
 public final class NodeApis {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeApis.class);
 
-    /** Longer than any of these APIs waits. */
-    private static final long PATIENCE_MS = 40_000;
+    /** Exceeds the longest wait of any API that is called this way. */
+    private static final long TIMEOUT_MS = 40_000;
 
     /** The principal of requests that nodes send to each other on their own behalf. */
     public static final KafkaPrincipal NODE = new KafkaPrincipal("Node", "tailrace");
@@ -33,22 +33,21 @@ public final class NodeApis {
         this.calls = calls;
     }
 
-    /** Asks a node as another node. Fails if there is no answer. */
+    /** Sends a request on this node's own behalf. Fails if there is no response. */
     public Future<ApiMessage> ask(int node, short version, ApiMessage request) {
         return ask(node, NODE, "", version, request);
     }
 
-    /** Asks a node on behalf of a client without a name. Fails if there is no answer. */
+    /** Sends a request on behalf of a client without a client id. Fails if there is no response. */
     public Future<ApiMessage> ask(int node, KafkaPrincipal principal, String host, short version, ApiMessage request) {
         return ask(node, principal, host, "", version, request);
     }
 
     /**
-     * Asks a node on behalf of a user.
+     * Sends a request on behalf of a user. Fails if there is no response.
      *
-     * @param host the address that the request came from; empty if it came from none
-     * @param clientId as Kafka's clients name themselves; empty for none
-     * @return fails if there is no answer
+     * @param host the user's address, or empty
+     * @param clientId the user's {@code client.id}, or empty
      */
     public Future<ApiMessage> ask(
             int node, KafkaPrincipal principal, String host, String clientId, short version, ApiMessage request) {
@@ -64,10 +63,10 @@ public final class NodeApis {
                 NodeCallVerticle.bytes(request, version),
                 GroupedPrincipal.groupsOf(principal),
                 clientId);
-        return calls.ask(node, call, PATIENCE_MS)
+        return calls.ask(node, call, TIMEOUT_MS)
                 .compose(answer -> answer instanceof NodeCall.Answered it
                         ? Future.succeededFuture(response(request.apiKey(), version, it))
-                        : Future.failedFuture("node " + node + " has no answer: " + answer))
+                        : Future.failedFuture("node " + node + " failed to respond: " + answer))
                 .onFailure(lost -> LOG.debug("node={} apiKey={}: no answer", node, request.apiKey(), lost));
     }
 

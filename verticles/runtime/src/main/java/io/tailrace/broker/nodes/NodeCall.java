@@ -12,26 +12,27 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The requests that one node's gateway sends to another node, and their responses. Timeouts are durations, because the clocks of
- * nodes differ. The sender authorises access to records; {@link AskApi} carries the user's identity for all else.
+ * The requests that one node's gateway sends to another node, and their responses. Timeouts are durations, because the
+ * clocks of nodes differ. The sender authorises access to records; {@link AskApi} carries the user's identity for all
+ * other access.
  */
 public sealed interface NodeCall {
 
     /**
-     * Committed records of a partition that the node leads.
+     * Reads committed records of a partition that the node leads.
      *
-     * @param lastFetchedEpoch as in {@link Read.Part}
-     * @param maxBytes the first batch comes whole
-     * @param waitMs for a record, if there is none
+     * @param lastFetchedEpoch see {@link Read.Part}
+     * @param maxBytes the first batch may exceed this limit
+     * @param waitMs how long to wait if there is no record
      */
     record ReadAt(PartitionKey partition, long offset, int lastFetchedEpoch, int maxBytes, long waitMs)
             implements NodeCall {}
 
     /**
-     * The answer to {@link ReadAt}; as {@link Read.Result}.
+     * The response to {@link ReadAt}; see {@link Read.Result}.
      *
      * @param records whole batches; read-only
-     * @param baseOffset of the first batch
+     * @param baseOffset the offset of the first batch
      */
     record Found(
             Errors error,
@@ -45,37 +46,38 @@ public sealed interface NodeCall {
             implements NodeCall {}
 
     /**
-     * As {@link io.tailrace.cluster.bus.ListOffsets}, of committed records.
+     * Looks up an offset among the committed records; see {@link io.tailrace.cluster.bus.ListOffsets}.
      *
-     * @param sender if present, the response covers uncommitted records too, and no earlier leader's {@link Write} can follow it
+     * @param sender if present, the response covers uncommitted records too, and no earlier leader's {@link Write} can
+     *     follow it
      */
     record Locate(PartitionKey partition, long timestamp, Optional<LeaderClaim> sender) implements NodeCall {}
 
     record Located(Errors error, long timestamp, long offset, int leaderEpoch) implements NodeCall {}
 
     /**
-     * A batch of a client, for all in-sync replicas.
+     * Appends a client's batch with {@code acks=all}.
      *
      * @param sender if present, the node rejects the batch unless this leadership is current
      */
     record Write(PartitionKey partition, ByteBuffer batch, long waitMs, Optional<LeaderClaim> sender)
             implements NodeCall {}
 
-    /** @param message for people; empty without one */
+    /** @param message the error's description, or empty */
     record Written(Errors error, long baseOffset, String message) implements NodeCall {}
 
-    /** What the node holds on its disks. */
+    /** Lists the node's log directories and partitions. */
     record Describe() implements NodeCall {}
 
     record Described(List<DescribePartitions.Directory> directories, List<DescribePartitions.Partition> partitions)
             implements NodeCall {}
 
     /**
-     * One of Kafka's APIs, on behalf of a visitor.
+     * Calls a Kafka API on behalf of a user.
      *
-     * @param request in Kafka's own encoding, without a header
-     * @param groups of the visitor, for which there may be rules
-     * @param clientId as Kafka's clients name themselves; empty for none, and from nodes of an earlier release
+     * @param request in Kafka's encoding, without a header
+     * @param groups the user's groups, which ACLs may name
+     * @param clientId the user's {@code client.id}; empty if there is none, or if the sender is of an earlier release
      */
     record AskApi(
             String principalType,
@@ -88,14 +90,14 @@ public sealed interface NodeCall {
             String clientId)
             implements NodeCall {}
 
-    /** @param response in Kafka's own encoding, without a header */
+    /** @param response in Kafka's encoding, without a header */
     record Answered(ByteBuffer response) implements NodeCall {}
 
-    /** What members of a share group have of the partitions that the node leads. */
+    /** Lists the records that members of a share group have acquired in the partitions that the node leads. */
     record ListLocks(String groupId) implements NodeCall {}
 
     record Locks(List<ShareCall.PartitionLock> locks) implements NodeCall {}
 
-    /** There is no answer; the log of the node says why. */
+    /** The request has failed. The receiving node has logged the cause. */
     record Failed(String reason) implements NodeCall {}
 }

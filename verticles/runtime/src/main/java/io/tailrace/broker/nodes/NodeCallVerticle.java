@@ -48,16 +48,17 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the gateways of other nodes. On a worker thread of its own: records are copied out of files.
+ * Serves the gateways of other nodes. It has its own worker thread, because it copies records out of files.
  *
- * <p>The caller limits the size of a read; no read returns more than {@link #MAX_BYTES}, or one batch.
+ * <p>The caller limits the size of a read. No read returns more than {@link #MAX_BYTES}, or one batch if that is
+ * larger.
  */
 public final class NodeCallVerticle extends VerticleBase {
 
     private static final int MAX_BYTES = 1 << 20;
     private static final int ANY_EPOCH = -1;
     private static final short ACKS_ALL = -1;
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
 
     private final int nodeId;
     private final Bus bus;
@@ -74,7 +75,7 @@ public final class NodeCallVerticle extends VerticleBase {
         this.metadata = metadata;
     }
 
-    /** How it is to be deployed. */
+    /** Returns the options with which this verticle must be deployed. */
     public static DeploymentOptions options() {
         return new DeploymentOptions()
                 .setThreadingModel(ThreadingModel.WORKER)
@@ -84,16 +85,16 @@ public final class NodeCallVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        MessageConsumer<?> made = calls.serve(nodeId, this::answer);
-        consumer = made;
-        return made.completion();
+        MessageConsumer<?> created = calls.serve(nodeId, this::answer);
+        consumer = created;
+        return created.completion();
     }
 
     @Override
     public Future<?> stop() {
-        Future<?> deaf = consumer == null ? Future.succeededFuture() : consumer.unregister();
-        return deaf.eventually(() -> {
-            // A shard that is gone has answered.
+        Future<?> unregistered = consumer == null ? Future.succeededFuture() : consumer.unregister();
+        return unregistered.eventually(() -> {
+            // A shard that has stopped has already answered its reads.
             waiting.forEach(
                     (gate, read) -> pending.await(bus.ask(bus.shardOf(read.partition()), new ReleaseRead(gate))));
             return pending.settled(context);
@@ -101,10 +102,10 @@ public final class NodeCallVerticle extends VerticleBase {
     }
 
     private Future<? extends NodeCall> answer(NodeCall call) {
-        return pending.await(decide(call));
+        return pending.await(dispatch(call));
     }
 
-    private Future<? extends NodeCall> decide(NodeCall call) {
+    private Future<? extends NodeCall> dispatch(NodeCall call) {
         return switch (call) {
             case ReadAt it -> read(it);
             case Locate it -> locate(it);
@@ -113,40 +114,39 @@ public final class NodeCallVerticle extends VerticleBase {
             case AskApi it -> askApi(it);
             case NodeCall.ListLocks it ->
                 bus.askShare(new ShareCall.ListLocks(it.groupId())).map(held -> new NodeCall.Locks(held.locks()));
-            case NodeCall.Locks it -> stray();
-            case Found it -> stray();
-            case Located it -> stray();
-            case Written it -> stray();
-            case Described it -> stray();
-            case Answered it -> stray();
-            case Failed it -> stray();
+            case NodeCall.Locks it -> unexpectedResponse();
+            case Found it -> unexpectedResponse();
+            case Located it -> unexpectedResponse();
+            case Written it -> unexpectedResponse();
+            case Described it -> unexpectedResponse();
+            case Answered it -> unexpectedResponse();
+            case Failed it -> unexpectedResponse();
         };
     }
 
-    private static Future<NodeCall> stray() {
-        return Future.failedFuture("an answer came where a question was due");
+    private static Future<NodeCall> unexpectedResponse() {
+        return Future.failedFuture("expected a request, but received a response");
     }
 
-    private Future<Found> read(ReadAt asked) {
-        int maxBytes = Math.clamp(asked.maxBytes(), 0, MAX_BYTES);
+    private Future<Found> read(ReadAt call) {
+        int maxBytes = Math.clamp(call.maxBytes(), 0, MAX_BYTES);
         ReadGate gate = new ReadGate(1);
-        Read.Part part =
-                new Read.Part(asked.partition(), asked.offset(), maxBytes, ANY_EPOCH, asked.lastFetchedEpoch());
+        Read.Part part = new Read.Part(call.partition(), call.offset(), maxBytes, ANY_EPOCH, call.lastFetchedEpoch());
         Read read = new Read(
                 Isolation.READ_COMMITTED,
-                System.currentTimeMillis() + asked.waitMs(),
+                System.currentTimeMillis() + call.waitMs(),
                 gate,
                 new ByteBudget(maxBytes),
                 List.of(part));
-        waiting.put(gate, asked);
-        return bus.ask(bus.shardOf(asked.partition()), read)
+        waiting.put(gate, call);
+        return bus.ask(bus.shardOf(call.partition()), read)
                 .onComplete(done -> waiting.remove(gate))
                 .map(reply -> found(reply.results().get(0)));
     }
 
     private static Found found(Read.Result result) {
         List<Read.AbortedTransaction> aborted = result.aborted();
-        ByteBuffer records = NOTHING;
+        ByteBuffer records = NO_RECORDS;
         try {
             if (!result.records().isEmpty()) {
                 records = ByteBuffer.allocate(result.records().sizeBytes());
@@ -174,29 +174,29 @@ public final class NodeCallVerticle extends VerticleBase {
         return sender.map(it -> it.check(metadata.image())).orElse(Errors.NONE);
     }
 
-    private Future<Located> locate(Locate asked) {
-        Errors fenced = check(asked.sender());
+    private Future<Located> locate(Locate call) {
+        Errors fenced = check(call.sender());
         if (fenced != Errors.NONE) {
             return Future.succeededFuture(new Located(fenced, -1, -1, -1));
         }
-        Isolation isolation = asked.sender().isPresent() ? Isolation.LOG_END : Isolation.READ_COMMITTED;
-        ListOffsets.Part part = new ListOffsets.Part(asked.partition(), ANY_EPOCH, asked.timestamp());
-        return bus.ask(bus.shardOf(asked.partition()), new ListOffsets(isolation, List.of(part)))
+        Isolation isolation = call.sender().isPresent() ? Isolation.LOG_END : Isolation.READ_COMMITTED;
+        ListOffsets.Part part = new ListOffsets.Part(call.partition(), ANY_EPOCH, call.timestamp());
+        return bus.ask(bus.shardOf(call.partition()), new ListOffsets(isolation, List.of(part)))
                 .map(reply -> reply.results().get(0))
                 .map(result -> new Located(result.error(), result.timestamp(), result.offset(), result.leaderEpoch()));
     }
 
-    private Future<Written> write(Write asked) {
-        Errors fenced = check(asked.sender());
+    private Future<Written> write(Write call) {
+        Errors fenced = check(call.sender());
         if (fenced != Errors.NONE) {
             return Future.succeededFuture(new Written(fenced, -1, ""));
         }
         Append append = new Append(
                 Append.Origin.GATEWAY,
                 ACKS_ALL,
-                System.currentTimeMillis() + asked.waitMs(),
-                List.of(new Append.Part(asked.partition(), ANY_EPOCH, asked.batch())));
-        return bus.ask(bus.shardOf(asked.partition()), append)
+                System.currentTimeMillis() + call.waitMs(),
+                List.of(new Append.Part(call.partition(), ANY_EPOCH, call.batch())));
+        return bus.ask(bus.shardOf(call.partition()), append)
                 .map(reply -> reply.results().get(0))
                 .map(result -> new Written(
                         result.error(), result.baseOffset(), result.message() == null ? "" : result.message()));
@@ -218,12 +218,12 @@ public final class NodeCallVerticle extends VerticleBase {
         });
     }
 
-    private Future<Answered> askApi(AskApi asked) {
-        ApiMessage request = ApiMessageType.fromApiKey(asked.apiKey()).newRequest();
-        request.read(new ByteBufferAccessor(asked.request()), asked.version());
-        KafkaPrincipal principal = GroupedPrincipal.of(asked.principalType(), asked.principalName(), asked.groups());
-        return bus.askApi(new ApiCall(principal, asked.host(), asked.clientId(), asked.version(), request))
-                .map(response -> new Answered(bytes(response, asked.version())));
+    private Future<Answered> askApi(AskApi call) {
+        ApiMessage request = ApiMessageType.fromApiKey(call.apiKey()).newRequest();
+        request.read(new ByteBufferAccessor(call.request()), call.version());
+        KafkaPrincipal principal = GroupedPrincipal.of(call.principalType(), call.principalName(), call.groups());
+        return bus.askApi(new ApiCall(principal, call.host(), call.clientId(), call.version(), request))
+                .map(response -> new Answered(bytes(response, call.version())));
     }
 
     static ByteBuffer bytes(ApiMessage message, short version) {

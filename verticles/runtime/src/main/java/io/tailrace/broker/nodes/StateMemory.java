@@ -6,12 +6,12 @@ import io.vertx.core.shareddata.Shareable;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The estimated heap that one kind of stored state takes on this node, and its limit. The shards that hold the state update it,
- * and the metrics read it. Safe from any thread.
+ * Tracks the estimated heap that one kind of stored state takes on this node, and its limit. The shards that hold the
+ * state update it, and the metrics read it. Thread-safe.
  */
 public final class StateMemory implements Shareable {
 
-    /** What clients leave behind on a node. {@code docs/sizing.md} has the cost of each entry. */
+    /** The kinds of state that clients create on a node. {@code docs/sizing.md} has the cost of each entry. */
     public enum Kind {
         PRODUCERS("producers", 8),
         GROUPS("groups", 3),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Requests from one node to another, for a client or for the node itself. {@link io.tailrace.broker.nodes.NodeCall} has the
- * messages. Requests to services outside the cluster follow {@link io.tailrace.broker.nodes.JvmProxy}.
+ * Requests from one node to another, for a client or for the node itself. {@link io.tailrace.broker.nodes.NodeChannel}
+ * sends them. Requests to services outside the cluster follow {@link io.tailrace.broker.nodes.JvmProxy}.
  */
 @NullMarked
 package io.tailrace.broker.nodes;
