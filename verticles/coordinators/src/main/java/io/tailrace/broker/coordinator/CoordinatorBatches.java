@@ -11,15 +11,15 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
-/** Makes record batches of what coordinators write. */
+/** Encodes the writes of coordinators as record batches. */
 public final class CoordinatorBatches {
 
-    /** Header of a batch. */
+    /** An upper bound for the batch header. */
     private static final int BATCH_OVERHEAD_BYTES = 128;
 
     private CoordinatorBatches() {}
 
-    /** One whole batch, without an offset. */
+    /** Returns one complete batch, whose base offset the log assigns. */
     public static ByteBuffer encode(Batch batch) {
         return switch (batch) {
             case Batch.Records records -> encode(records);
@@ -48,7 +48,7 @@ public final class CoordinatorBatches {
                 batch.timestampMs(),
                 batch.producerId(),
                 batch.producerEpoch(),
-                batch.transactional() ? 0 : RecordBatch.NO_SEQUENCE, // not used, but the format requires a number
+                batch.transactional() ? 0 : RecordBatch.NO_SEQUENCE, // unused, but the format requires a sequence
                 batch.transactional(),
                 RecordBatch.NO_PARTITION_LEADER_EPOCH)) {
             batch.records().forEach(record -> builder.append(batch.timestampMs(), record.key(), record.value()));

@@ -27,22 +27,22 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators of one topic on this node, or a shard's share of them. It follows the cluster image: a partition is loaded when this node becomes its
- * leader, dropped when it is not.
+ * Hosts the coordinators of one topic on this node, or one shard of them. It loads a partition when this node becomes
+ * its leader, and unloads it when the node resigns.
  *
- * <p>A host owns no file. It writes and reads through the log shard of the partition, over the bus.
+ * <p>A host owns no file. It reads and writes through the partition's log shard, over the bus.
  *
- * @param <Q> requests
- * @param <A> answers
- * @param <F> follow-ups
+ * @param <Q> the type of requests
+ * @param <A> the type of responses
+ * @param <F> the type of follow-ups
  */
 public final class CoordinatorHost<Q, A, F> {
 
     /**
-     * One kind of coordinators.
+     * Describes one kind of coordinator.
      *
-     * @param share the partitions that are hosted here if this node leads them
-     * @param states makes the state of a partition
+     * @param share selects the partitions that this host runs if the node leads them
+     * @param states creates the state of a partition
      */
     public record Kind<Q, A, F>(
             String topic,
@@ -52,24 +52,24 @@ public final class CoordinatorHost<Q, A, F> {
             Function<UndoJournal, ? extends CoordinatorState<Q, A, F>> states) {}
 
     /**
-     * The node around a host.
+     * The node's services that a host needs.
      *
-     * @param layers what topics inherit from this node
+     * @param layers returns the node's defaults for topic settings
      */
     public record Node(
             int id, Context context, Bus bus, MetadataView metadata, Function<ClusterImage, ConfigLayers> layers) {}
 
     private final Node node;
     private final Kind<Q, A, F> kind;
-    private final HostedCoordinator.Surroundings surroundings;
+    private final HostedCoordinator.Dependencies dependencies;
     private final Consumer<HostedCoordinator<Q, A, F>> onActive;
     private final Map<Integer, HostedCoordinator<Q, A, F>> hosted = new HashMap<>();
     private boolean imageScheduled;
     private volatile boolean closed;
 
     /**
-     * @param onActive called with a coordinator when it has read its partition and is ready
-     * @param flush called when requests may have been answered
+     * @param onActive called when a coordinator has loaded its partition
+     * @param flush sends the replies that have been collected
      */
     public CoordinatorHost(
             Node node, Kind<Q, A, F> kind, Consumer<HostedCoordinator<Q, A, F>> onActive, Runnable flush) {
@@ -78,11 +78,11 @@ public final class CoordinatorHost<Q, A, F> {
         this.onActive = onActive;
         StateAdmission admission =
                 new StateAdmission(StateMemory.of(node.context().owner(), kind.memory()));
-        this.surroundings = new HostedCoordinator.Surroundings(
+        this.dependencies = new HostedCoordinator.Dependencies(
                 node.context().owner(), node.context(), node.bus(), kind.codec(), admission, flush);
     }
 
-    /** Follows the cluster image from now on; {@code onImage} is called after each that this host has followed. */
+    /** Starts to follow the cluster image. Calls {@code onImage} after applying each one. */
     public void start(Consumer<ClusterImage> onImage) {
         node.metadata().onChange(image -> {
             if (!closed) {
@@ -92,7 +92,7 @@ public final class CoordinatorHost<Q, A, F> {
         follow(onImage);
     }
 
-    /** Many images in a row are looked at once. */
+    /** Coalesces a burst of images into one update. */
     private void scheduleImage(Consumer<ClusterImage> onImage) {
         if (!imageScheduled && !closed) {
             imageScheduled = true;
@@ -108,7 +108,7 @@ public final class CoordinatorHost<Q, A, F> {
         ClusterImage image = node.metadata().image();
         Set<Integer> gone = new HashSet<>(hosted.keySet());
         image.topic(kind.topic()).ifPresent(topic -> {
-            surroundings.admission().follow(topic, node.id());
+            dependencies.admission().follow(topic, node.id());
             int maxMessageBytes = TopicConfigs.logConfig(node.layers().apply(image), topic.configs())
                     .records()
                     .maxBatchBytes();
@@ -132,7 +132,7 @@ public final class CoordinatorHost<Q, A, F> {
         }
         if (partition.leader() == node.id()) {
             if (current == null) {
-                current = new HostedCoordinator<>(surroundings, key, machine(), onActive);
+                current = new HostedCoordinator<>(dependencies, key, machine(), onActive);
                 hosted.put(partition.index(), current);
             }
             current.elected(partition.leaderEpoch());
@@ -152,28 +152,28 @@ public final class CoordinatorHost<Q, A, F> {
         }
     }
 
-    /** Asks the coordinator of a partition. The asker is refused with NOT_COORDINATOR if it is not hosted here. */
-    public void request(int partition, Q request, HostedCoordinator.Asker<A> asker) {
+    /** Sends a request to a partition's coordinator. Rejects it with NOT_COORDINATOR if that is not hosted here. */
+    public void request(int partition, Q request, HostedCoordinator.Callbacks<A> callbacks) {
         @Nullable HostedCoordinator<Q, A, F> coordinator = hosted.get(partition);
         if (coordinator == null) {
-            asker.refused().accept(Errors.NOT_COORDINATOR);
-            surroundings.flush().run();
+            callbacks.refused().accept(Errors.NOT_COORDINATOR);
+            dependencies.flush().run();
         } else {
-            coordinator.request(request, asker);
+            coordinator.request(request, callbacks);
         }
     }
 
-    /** Whether the coordinator of a partition is here. */
+    /** Returns true if the partition's coordinator is hosted here. */
     public boolean hosts(int partition) {
         return hosted.containsKey(partition);
     }
 
-    /** All that are hosted here. */
+    /** Returns the hosted coordinators, including the inactive ones. */
     public Collection<HostedCoordinator<Q, A, F>> all() {
         return Collections.unmodifiableCollection(hosted.values());
     }
 
-    /** Sends the clients of waiting requests to the next coordinator. */
+    /** Rejects the waiting requests with NOT_COORDINATOR, so that their clients find the next coordinator. */
     public void close() {
         closed = true;
         Set.copyOf(hosted.keySet()).forEach(this::drop);

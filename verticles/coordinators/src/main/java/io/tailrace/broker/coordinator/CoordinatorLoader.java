@@ -28,14 +28,14 @@ import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 
 /**
- * Reads a coordinator partition from its start to the end that the log had when the reading began.
+ * Reads a coordinator partition from its start to the end that the log had when loading began.
  *
- * <p>One bounded part at a time: the next is read when the last was taken in, so that a large partition needs no more memory than a small
- * one. The bound gives way to a single batch that is larger, or the loader would never get past it (KAFKA-7286). Compaction leaves gaps; the
- * offset to read on from comes from the log, never from counting (KAFKA-9065). Reads stop at the high watermark and wait there: what is
- * above it may still be taken back.
+ * <p>It reads one bounded part at a time, so a large partition needs no more memory than a small one. A single batch
+ * may exceed the bound, or the loader would never get past it (KAFKA-7286). Compaction leaves gaps, so the next offset
+ * comes from the log, never from counting (KAFKA-9065). Reads wait at the high watermark, because records above it may
+ * still be truncated.
  *
- * <p>File reads and decoding run on a worker thread; parts are handed over on the context.
+ * <p>A worker thread reads and decodes the files. The consumer gets each part on the context.
  */
 record CoordinatorLoader(
         Bus bus,
@@ -48,7 +48,7 @@ record CoordinatorLoader(
     private static final int PART_BYTES = 1 << 20;
     private static final long WAIT_MS = 10_000;
 
-    /** Reads all; completes with NONE or with why it could not. Never fails. */
+    /** Loads the partition. Completes with NONE or with the error, and never fails. */
     Future<Errors> load() {
         return offset(Isolation.READ_UNCOMMITTED, -2)
                 .compose(start -> offset(Isolation.LOG_END, -1).compose(end -> readFrom(start, end)))
@@ -84,7 +84,7 @@ record CoordinatorLoader(
             }
             if (result.records().isEmpty()) {
                 result.records().release();
-                // Nothing is left below the high watermark: compaction took the last records, or replicas are behind.
+                // No record is left below the high watermark: compaction has removed them, or replicas are behind.
                 return result.highWatermark() >= endOffset ? Future.succeededFuture() : readFrom(offset, endOffset);
             }
             long next = result.records().endOffset();
@@ -96,7 +96,7 @@ record CoordinatorLoader(
         });
     }
 
-    /** Takes the records over and releases them. */
+    /** Decodes the records and releases them. */
     private List<CoordinatorEvent.Entry> decode(LogRead.Records found, long fromOffset) {
         ByteBuffer bytes = ByteBuffer.allocate(found.sizeBytes());
         try {
@@ -137,7 +137,7 @@ record CoordinatorLoader(
         return failure instanceof LoadException load ? load.error : BusException.errorOf(failure);
     }
 
-    /** An outcome, without a stack trace. */
+    /** An expected failure, so it has no stack trace. */
     private static final class LoadException extends RuntimeException {
         private final transient Errors error;
 

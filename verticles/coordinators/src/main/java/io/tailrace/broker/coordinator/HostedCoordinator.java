@@ -23,11 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link PartitionCoordinator} of one partition: feeds it events and performs its effects, on the context of its host.
+ * Runs the {@link PartitionCoordinator} of one partition on the context of its host: feeds it events and performs its
+ * effects.
  *
- * @param <Q> requests
- * @param <A> answers
- * @param <F> follow-ups
+ * @param <Q> the type of requests
+ * @param <A> the type of responses
+ * @param <F> the type of follow-ups
  */
 public final class HostedCoordinator<Q, A, F> {
 
@@ -39,18 +40,18 @@ public final class HostedCoordinator<Q, A, F> {
     private static final long WARNING_INTERVAL_MS = 10_000;
 
     /**
-     * A request that waits for an answer.
+     * The callbacks of a waiting request.
      *
-     * @param refused called instead if the coordinator is not here, is loading, or the log refused the records
+     * @param refused called if the coordinator is elsewhere or loading, or if the log has rejected the records
      */
-    public record Asker<A>(Consumer<A> answered, Consumer<Errors> refused) {}
+    public record Callbacks<A>(Consumer<A> answered, Consumer<Errors> refused) {}
 
     /**
-     * What the coordinators of a host share.
+     * The services that the coordinators of a host share.
      *
-     * @param flush called when requests may have been answered
+     * @param flush sends the replies that have been collected
      */
-    record Surroundings(
+    record Dependencies(
             Vertx vertx,
             Context context,
             Bus bus,
@@ -58,11 +59,11 @@ public final class HostedCoordinator<Q, A, F> {
             StateAdmission admission,
             Runnable flush) {}
 
-    private final Surroundings surroundings;
+    private final Dependencies dependencies;
     private final PartitionKey partition;
     private final PartitionCoordinator<Q, A, F> machine;
     private final Consumer<HostedCoordinator<Q, A, F>> onActive;
-    private final Map<Long, Asker<A>> askers = new HashMap<>();
+    private final Map<Long, Callbacks<A>> pending = new HashMap<>();
     private final ArrayDeque<CoordinatorEvent<Q>> events = new ArrayDeque<>();
 
     private long lastTicket;
@@ -72,15 +73,15 @@ public final class HostedCoordinator<Q, A, F> {
     private long reportedBytes;
     private long nextWarningMs = Long.MIN_VALUE;
 
-    /** Of the last write, as it was logged: many may be refused for one reason. */
+    /** The result of the last write. Only changes are logged, because many writes may fail for one reason. */
     private Errors lastError = Errors.NONE;
 
     HostedCoordinator(
-            Surroundings surroundings,
+            Dependencies dependencies,
             PartitionKey partition,
             PartitionCoordinator<Q, A, F> machine,
             Consumer<HostedCoordinator<Q, A, F>> onActive) {
-        this.surroundings = surroundings;
+        this.dependencies = dependencies;
         this.partition = partition;
         this.machine = machine;
         this.onActive = onActive;
@@ -90,24 +91,24 @@ public final class HostedCoordinator<Q, A, F> {
         return partition;
     }
 
-    /** Whether requests reach the machine. */
+    /** Returns true if the partition is loaded and serves requests. */
     public boolean isActive() {
         return machine.active();
     }
 
-    /** The newest leader epoch of the partition that this node knows. */
+    /** Returns the newest leader epoch of the partition that this node knows. */
     public int leaderEpoch() {
         return leaderEpoch;
     }
 
-    public void request(Q request, Asker<A> asker) {
-        if (!surroundings.admission().admits(() -> machine.growth(request))) {
-            asker.refused().accept(Errors.POLICY_VIOLATION);
-            surroundings.flush().run();
+    public void request(Q request, Callbacks<A> callbacks) {
+        if (!dependencies.admission().admits(() -> machine.growth(request))) {
+            callbacks.refused().accept(Errors.POLICY_VIOLATION);
+            dependencies.flush().run();
             return;
         }
         long ticket = ++lastTicket;
-        askers.put(ticket, asker);
+        pending.put(ticket, callbacks);
         feed(new CoordinatorEvent.Requested<>(ticket, request));
     }
 
@@ -125,7 +126,7 @@ public final class HostedCoordinator<Q, A, F> {
         feed(new CoordinatorEvent.Resigned<>(epoch));
     }
 
-    /** Events that effects bring about at once wait for the end of the step (ordering law). */
+    /** Steps the machine. An event that an effect causes is queued until the current step has ended. */
     private void feed(CoordinatorEvent<Q> event) {
         events.add(event);
         if (stepping) {
@@ -142,25 +143,25 @@ public final class HostedCoordinator<Q, A, F> {
         }
         long heapBytes = machine.heapBytes();
         if (heapBytes != reportedBytes) {
-            surroundings.admission().memory().add(heapBytes - reportedBytes);
+            dependencies.admission().memory().add(heapBytes - reportedBytes);
             reportedBytes = heapBytes;
         }
-        surroundings.flush().run();
+        dependencies.flush().run();
     }
 
     private void perform(CoordinatorEffect<A> effect) {
         switch (effect) {
             case CoordinatorEffect.Append<A> append -> append(append);
             case CoordinatorEffect.Reply<A> reply -> {
-                @Nullable Asker<A> asker = askers.remove(reply.ticket());
-                if (asker != null) {
-                    asker.answered().accept(reply.answer());
+                @Nullable Callbacks<A> callbacks = pending.remove(reply.ticket());
+                if (callbacks != null) {
+                    callbacks.answered().accept(reply.answer());
                 }
             }
             case CoordinatorEffect.Refuse<A> refuse -> {
-                @Nullable Asker<A> asker = askers.remove(refuse.ticket());
-                if (asker != null) {
-                    asker.refused().accept(refuse.error());
+                @Nullable Callbacks<A> callbacks = pending.remove(refuse.ticket());
+                if (callbacks != null) {
+                    callbacks.refused().accept(refuse.error());
                 }
             }
             case CoordinatorEffect.Load<A> load -> load(load);
@@ -175,7 +176,7 @@ public final class HostedCoordinator<Q, A, F> {
                 (short) -1,
                 System.currentTimeMillis() + APPEND_TIMEOUT_MS,
                 List.of(new Append.Part(partition, append.leaderEpoch(), CoordinatorBatches.encode(append.batch()))));
-        Bus bus = surroundings.bus();
+        Bus bus = dependencies.bus();
         bus.ask(bus.shardOf(partition), request).onComplete(reply -> {
             Errors error =
                     reply.succeeded() ? reply.result().results().get(0).error() : BusException.errorOf(reply.cause());
@@ -210,9 +211,9 @@ public final class HostedCoordinator<Q, A, F> {
 
     private void load(CoordinatorEffect.Load<A> load) {
         new CoordinatorLoader(
-                        surroundings.bus(),
-                        surroundings.context(),
-                        surroundings.codec(),
+                        dependencies.bus(),
+                        dependencies.context(),
+                        dependencies.codec(),
                         partition,
                         load.leaderEpoch(),
                         entries -> feed(new CoordinatorEvent.Replayed<>(load.loadId(), entries)))
@@ -233,19 +234,19 @@ public final class HostedCoordinator<Q, A, F> {
 
     private void wakeAt(long atMs) {
         if (timerId >= 0) {
-            surroundings.vertx().cancelTimer(timerId);
+            dependencies.vertx().cancelTimer(timerId);
         }
-        timerId = surroundings.vertx().setTimer(Math.max(1, atMs - SteadyClock.nowMs()), rang -> {
+        timerId = dependencies.vertx().setTimer(Math.max(1, atMs - SteadyClock.nowMs()), timer -> {
             timerId = -1;
             feed(new CoordinatorEvent.Woken<>());
         });
     }
 
-    /** Sends the clients of waiting requests to the next coordinator. */
+    /** Rejects the waiting requests with NOT_COORDINATOR, so that their clients find the next coordinator. */
     void close() {
         resigned(Integer.MAX_VALUE);
         if (timerId >= 0) {
-            surroundings.vertx().cancelTimer(timerId);
+            dependencies.vertx().cancelTimer(timerId);
             timerId = -1;
         }
     }

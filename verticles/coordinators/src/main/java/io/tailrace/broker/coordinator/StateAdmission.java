@@ -10,17 +10,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects requests that would let the coordinators of one topic outgrow their share of the heap. New entries stop first, so that
- * existing groups can go on growing for a while. Safe from any thread.
+ * Rejects requests that would let the coordinators of one topic outgrow their share of the heap. New entries are
+ * rejected first, so that existing groups can still grow for a while. Thread-safe.
  */
 record StateAdmission(StateMemory memory) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StateAdmission.class);
 
-    /** The rest of the memory is reserved for existing entries. */
+    /** The fraction of the memory that new entries may fill. The rest is reserved for existing entries. */
     private static final double NEW_ENTRIES = 0.9;
 
-    /** A node that leads hardly any partition, as after a restart, still accepts this fraction. */
+    /** A node that leads few partitions, as after a restart, still accepts this fraction. */
     private static final double MIN_LED = 0.2;
 
     private static final double WARNING_LEVEL = 0.8;
@@ -35,7 +35,7 @@ record StateAdmission(StateMemory memory) {
         memory.limitTo(NEW_ENTRIES * Math.max(MIN_LED, (double) led / Math.max(1, replicas)));
     }
 
-    /** Returns false if the request must be rejected. It asks for the growth only near the limit. */
+    /** Returns false if the request must be rejected. It computes the growth only near the limit. */
     boolean admits(Supplier<Growth> request) {
         long used = memory.usedBytes();
         if (used < WARNING_LEVEL * memory.limitBytes()) {

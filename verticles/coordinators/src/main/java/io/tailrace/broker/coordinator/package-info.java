@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The host for coordinators of any kind. {@link io.tailrace.broker.coordinator.CoordinatorHost} runs a machine for each partition of a
- * coordinator topic that this node leads. It loads the machine's log, writes its records and runs its timers.
+ * Hosts coordinators of any kind. {@link io.tailrace.broker.coordinator.CoordinatorHost} runs a machine for each
+ * partition of a coordinator topic that this node leads. It loads the machine's log, writes its records and runs its
+ * timers.
  *
- * <p>Everything belongs to the context of the verticle that created it.
+ * <p>Each object is confined to the context of the verticle that created it.
  */
 @NullMarked
 package io.tailrace.broker.coordinator;

@@ -10,11 +10,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The topics that coordinators live on, created by the controller when the first client looks for one.
- *
- * <p>Safe from any thread.
- */
+/** Finds the internal topics of the coordinators, and creates each when the first client needs it. Thread-safe. */
 public final class CoordinatorTopics {
 
     private static final long CREATION_TIMEOUT_MS = 10_000;
@@ -29,7 +25,7 @@ public final class CoordinatorTopics {
         this.topics = List.copyOf(topics);
     }
 
-    /** The topic; created first if it is not there. Empty if it could not be created yet: ask again. Never fails. */
+    /** Returns the topic, and creates it if necessary. The result is empty if the caller must retry. Never fails. */
     public Future<Optional<TopicImage>> find(String topic) {
         Optional<TopicImage> known = metadata.image().topic(topic);
         if (known.isPresent()) {

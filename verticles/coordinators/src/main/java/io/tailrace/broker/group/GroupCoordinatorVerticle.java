@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupCoordinatorVerticle extends VerticleBase {
 
-    /** What a group shard needs from the node around it; {@code machines} makes the state of a partition. */
+    /** The dependencies of a group shard. {@code machines} creates the state of a partition. */
     public record Ports(
             Bus bus,
             MetadataView metadata,
@@ -43,21 +43,21 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
             int nodeId,
             Function<UndoJournal, GroupMachine> machines) {}
 
-    private static final HostedCoordinator.Asker<GroupAnswer> NOBODY =
-            new HostedCoordinator.Asker<>(answer -> {}, error -> {});
+    private static final HostedCoordinator.Callbacks<GroupAnswer> IGNORED =
+            new HostedCoordinator.Callbacks<>(answer -> {}, error -> {});
 
     private final int shard;
     private final Ports ports;
     private final Replies replies = new Replies();
 
-    /** Topics that were deleted while the groups of a partition were not loaded: names by id. */
+    /** The topics that were deleted while a partition was not loaded: their names by id, for each partition. */
     private final Map<Integer, Map<Uuid, String>> topicsToDrop = new HashMap<>();
 
     private @Nullable MessageConsumer<Call<GroupCall>> consumer;
     private CoordinatorHost<GroupRequest, GroupAnswer, GroupFollowUp> host;
     private ClusterImage seen = ClusterImage.empty("");
 
-    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
+    @SuppressWarnings("NullAway.Init") // start() initializes the other fields
     public GroupCoordinatorVerticle(int shard, Ports ports) {
         this.shard = shard;
         this.ports = ports;
@@ -74,7 +74,7 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
                         partition -> GroupCoordinators.shardOf(partition, shards) == shard,
                         GroupRecordTypes.codec(),
                         ports.machines()),
-                this::tellDroppedTopics,
+                this::sendDroppedTopics,
                 replies::flush);
         consumer = ports.bus().serveGroup(shard, this::take);
         host.start(this::dropDeletedTopics);
@@ -85,7 +85,7 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
         host.request(
                 call.request().partition(),
                 call.request().request(),
-                new HostedCoordinator.Asker<>(
+                new HostedCoordinator.Callbacks<>(
                         answer -> replies.reply(call, new GroupReply.Answered(answer)),
                         error -> replies.reply(call, new GroupReply.Refused(error))));
     }
@@ -99,26 +99,26 @@ public final class GroupCoordinatorVerticle extends VerticleBase {
                 topicsToDrop
                         .computeIfAbsent(coordinator.partition().partition(), first -> new HashMap<>())
                         .putAll(deleted);
-                tellDroppedTopics(coordinator);
+                sendDroppedTopics(coordinator);
             });
         }
     }
 
-    /** The offsets in them go, now or as soon as the partition is loaded. */
-    private void tellDroppedTopics(HostedCoordinator<GroupRequest, GroupAnswer, GroupFollowUp> coordinator) {
+    /** Deletes the offsets of deleted topics. If the partition is not loaded, this is called again after loading. */
+    private void sendDroppedTopics(HostedCoordinator<GroupRequest, GroupAnswer, GroupFollowUp> coordinator) {
         if (coordinator.isActive()) {
             Map<Uuid, String> names =
                     topicsToDrop.remove(coordinator.partition().partition());
             if (names != null) {
-                coordinator.request(new OffsetRequest.DropTopics(names), NOBODY);
+                coordinator.request(new OffsetRequest.DropTopics(names), IGNORED);
             }
         }
     }
 
-    /** Sends the clients of waiting requests to the next coordinator. */
+    /** Rejects the waiting requests with NOT_COORDINATOR, so that their clients find the next coordinator. */
     @Override
     public Future<?> stop() {
-        Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
-        return silent.andThen(unregistered -> host.close());
+        Future<?> unregistration = consumer == null ? Future.succeededFuture() : consumer.unregister();
+        return unregistration.andThen(unregistered -> host.close());
     }
 }

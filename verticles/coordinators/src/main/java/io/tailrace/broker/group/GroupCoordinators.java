@@ -24,8 +24,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Sends requests from the handlers to the group coordinators of this node. Safe from any thread; futures never fail and complete
- * on the caller's context.
+ * Sends requests from the handlers to the group coordinators of this node. Thread-safe; futures never fail, and
+ * complete on the caller's context.
  */
 public final class GroupCoordinators {
 
@@ -42,15 +42,15 @@ public final class GroupCoordinators {
         this.nodeId = nodeId;
     }
 
-    /** The partition that a group lives in, as Kafka computes it. */
+    /** Returns the partition of a group, as Kafka computes it. */
     public static int partitionOf(String groupId, int partitionCount) {
         return (groupId.hashCode() & Integer.MAX_VALUE) % partitionCount;
     }
 
     /**
-     * Passes a request of Kafka's protocol on to the group's coordinator.
+     * Passes a Kafka request to the group's coordinator.
      *
-     * @param mayDescribe whether the client is authorized to describe a topic, for requests with patterns
+     * @param mayDescribe tests if the client may describe a topic, for requests with patterns
      */
     public Future<GroupReply> ask(
             RequestContext context, String groupId, ApiMessage request, Predicate<String> mayDescribe) {
@@ -65,12 +65,12 @@ public final class GroupCoordinators {
         return ask(new KafkaRequest(groupId, request, client));
     }
 
-    /** As above, for requests without patterns. */
+    /** Passes a Kafka request without patterns to the group's coordinator. */
     public Future<GroupReply> ask(RequestContext context, String groupId, ApiMessage request) {
         return ask(context, groupId, request, topic -> false);
     }
 
-    /** Asks the coordinator of the request's group. */
+    /** Sends a request to the coordinator of its group. */
     public Future<GroupReply> ask(GroupRequest request) {
         Optional<TopicImage> topic = metadata.image().topic(Topic.GROUP_METADATA_TOPIC_NAME);
         if (topic.isEmpty() || topic.get().partitions().isEmpty()) {
@@ -81,12 +81,14 @@ public final class GroupCoordinators {
         return partitions.get(partition).leader() == nodeId ? ask(partition, request) : NOT_HERE;
     }
 
-    /** Whether {@code node} is this one. */
+    /** Returns true if the id is this node's. */
     public boolean isHere(int node) {
         return node == nodeId;
     }
 
-    /** Whether the coordinator of a group of this node cannot serve it yet: it reads its partition, or is about to. Never fails. */
+    /**
+     * Returns true if this node cannot serve the group yet, because it loads its partition or is about to. Never fails.
+     */
     public Future<Boolean> isLoading(String groupId) {
         return ask(new OffsetRequest.Fetch(groupId, null, -1, false, List.of()))
                 .map(reply -> reply instanceof GroupReply.Refused refused
@@ -94,7 +96,7 @@ public final class GroupCoordinators {
                                 || refused.error() == Errors.NOT_COORDINATOR));
     }
 
-    /** The partition of {@code __consumer_offsets} that a group lives in, as a part of a transaction; empty if there is no such topic yet. */
+    /** Returns the group's partition of {@code __consumer_offsets}, or empty if that topic does not exist yet. */
     public Optional<TopicPartition> partitionOf(String groupId) {
         return metadata.image()
                 .topic(Topic.GROUP_METADATA_TOPIC_NAME)
@@ -108,7 +110,7 @@ public final class GroupCoordinators {
                 .map(reply -> reply.map(OffsetRequest.Ended.class, done -> Errors.NONE, refused -> refused));
     }
 
-    /** Asks every coordinator of this node; the replies are in order of partitions. */
+    /** Sends a request to every coordinator of this node, and returns the replies in partition order. */
     public Future<List<GroupReply>> askAll(GroupRequest request) {
         return Future.all(ledPartitions().stream()
                         .map(partition -> ask(partition, request))
@@ -125,7 +127,7 @@ public final class GroupCoordinators {
                 .toList();
     }
 
-    /** The shard of a partition's coordinator. */
+    /** Returns the shard of a partition's coordinator. */
     static int shardOf(int partition, int shardCount) {
         return partition % shardCount;
     }

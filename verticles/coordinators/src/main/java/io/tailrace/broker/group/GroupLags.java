@@ -20,11 +20,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * How far groups are behind: what the coordinators of this node hold against the ends of the partitions that this node leads. Taken when
- * they are requested, such as by a scrape of the metrics. Partitions that other nodes
- * lead are left out.
- *
- * <p>Safe from any thread.
+ * Computes the lag of groups on demand, such as for a scrape of the metrics. It compares the offsets of this node's
+ * coordinators with the ends of the partitions that this node leads. Other partitions are omitted. Thread-safe.
  */
 public final class GroupLags {
 
@@ -40,19 +37,19 @@ public final class GroupLags {
         this.nodeId = nodeId;
     }
 
-    /** @param records from the commit to the high watermark; 0 or more */
+    /** @param records the distance from the committed offset to the high watermark; never negative */
     public record Lag(String groupId, TopicPartition partition, long committedOffset, long records) {}
 
     /**
      * @param largest the largest lags, in no order
-     * @param omitted how many smaller lags there are
-     * @param groups how many groups have a lag
+     * @param omitted the number of smaller lags
+     * @param groups the number of groups that have a lag
      */
     public record Sample(List<Lag> largest, long omitted, long groups) {}
 
     /**
-     * Takes a sample. It asks one coordinator after the other, so that only a small part of all offsets is copied at a time. Never
-     * fails; partitions that cannot be asked are left out.
+     * Takes a sample. It queries one coordinator at a time, so that only a small part of all offsets is copied at once.
+     * Never fails; unavailable partitions are omitted.
      */
     public Future<Sample> sample(int maxLags) {
         Tally tally = new Tally(maxLags);
@@ -98,7 +95,7 @@ public final class GroupLags {
                 (partition, error) -> {});
     }
 
-    /** The sample so far. */
+    /** Accumulates a sample. */
     private static final class Tally {
         private final int maxLags;
         private final Map<TopicPartition, Long> ends = new HashMap<>();
@@ -110,7 +107,7 @@ public final class GroupLags {
             this.maxLags = maxLags;
         }
 
-        /** @param positions of one coordinator, sorted by group */
+        /** @param positions the positions of one coordinator, sorted by group */
         void add(List<AdminRequest.Position> positions) {
             String lastGroupId = null;
             for (AdminRequest.Position position : positions) {

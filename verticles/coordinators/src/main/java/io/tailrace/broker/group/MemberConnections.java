@@ -9,11 +9,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which connection each group member was last heard on, so that its coordinator learns when that closes: the member then has a grace in place
- * of its session timeout. Static members are exempt, and a member that sends a request in time stays.
+ * Tracks the connection that each group member last used, and notifies its coordinator when that closes. The member
+ * then has a grace period in place of its session timeout. Static members are exempt, and a member that sends a request
+ * in time stays.
  *
- * <p>As large as the connections that are open and the members that were heard on them. With no grace it does nothing at all. Safe from any
- * thread; requests and the end of one connection come from its own event loop, in order.
+ * <p>The size is bounded by the open connections and their members. Without a grace period, nothing is tracked.
+ * Thread-safe; the requests and the close of one connection come from its event loop, in order.
  */
 public final class MemberConnections {
 
@@ -21,45 +22,45 @@ public final class MemberConnections {
 
     private final GroupCoordinators groups;
     private final long graceMs;
-    private final Map<Long, Set<Member>> heardOn = new ConcurrentHashMap<>();
-    private final Map<Member, Long> lastHeardOn = new ConcurrentHashMap<>();
+    private final Map<Long, Set<Member>> membersByConnection = new ConcurrentHashMap<>();
+    private final Map<Member, Long> lastConnections = new ConcurrentHashMap<>();
 
-    /** @param graceMs how long a member has to show up again; 0 leaves it its session timeout */
+    /** @param graceMs how long a member has to reconnect; 0 keeps its session timeout */
     public MemberConnections(GroupCoordinators groups, long graceMs) {
         this.groups = groups;
         this.graceMs = graceMs;
     }
 
-    /** A member sent something; call this before asking the coordinator. */
+    /** Registers the connection. Call this before passing a member's request to the coordinator. */
     public void asks(long connectionId) {
         if (graceMs > 0) {
-            heardOn.computeIfAbsent(connectionId, id -> ConcurrentHashMap.newKeySet());
+            membersByConnection.computeIfAbsent(connectionId, id -> ConcurrentHashMap.newKeySet());
         }
     }
 
-    /** The coordinator took it for this member's. */
+    /** Assigns the member to the connection, after the coordinator has accepted its request. */
     public void heard(long connectionId, String groupId, String memberId) {
         if (graceMs == 0) {
             return;
         }
         Member member = new Member(groupId, memberId);
-        Set<Member> members = heardOn.get(connectionId);
+        Set<Member> members = membersByConnection.get(connectionId);
         if (members == null) {
-            // It closed while the answer was on its way, as that of a join can be for long.
+            // The connection closed while the request waited, which can take long for a join.
             report(member);
-        } else if (!Long.valueOf(connectionId).equals(lastHeardOn.put(member, connectionId))) {
+        } else if (!Long.valueOf(connectionId).equals(lastConnections.put(member, connectionId))) {
             members.add(member);
         }
     }
 
-    /** A connection is no more. */
+    /** Reports the members that last used a closed connection. */
     public void closed(long connectionId) {
-        Set<Member> members = heardOn.remove(connectionId);
+        Set<Member> members = membersByConnection.remove(connectionId);
         if (members == null) {
             return;
         }
         for (Member member : members) {
-            if (lastHeardOn.remove(member, connectionId)) {
+            if (lastConnections.remove(member, connectionId)) {
                 report(member);
             }
         }

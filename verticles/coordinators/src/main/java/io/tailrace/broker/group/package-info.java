@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The host of the group coordinator: one {@link io.tailrace.broker.group.GroupCoordinatorVerticle} per shard runs the machines of the {@code
- * __consumer_offsets} partitions that this node leads; API handlers ask them through {@link io.tailrace.broker.group.GroupCoordinators}.
+ * Hosts the group coordinator. One {@link io.tailrace.broker.group.GroupCoordinatorVerticle} per shard runs the
+ * machines of the {@code __consumer_offsets} partitions that this node leads. API handlers reach them through {@link
+ * io.tailrace.broker.group.GroupCoordinators}.
  *
- * <p><b>Threads.</b> Everything of a shard belongs to the shard's event loop. {@code GroupCoordinators} is safe from any thread.
+ * <p><b>Threads.</b> A shard's state is confined to its event loop. {@code GroupCoordinators} is thread-safe.
  */
 @NullMarked
 package io.tailrace.broker.group;

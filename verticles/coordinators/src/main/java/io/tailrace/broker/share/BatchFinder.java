@@ -16,16 +16,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Looks at the headers of the batches that a read has found; records are neither copied nor unpacked, unless their keys are wanted. Reads files, so it runs
- * on a worker thread.
+ * Scans the batch headers in the result of a read. It copies and decompresses records only if their keys are needed. It
+ * reads files, so it runs on a worker thread.
  */
 final class BatchFinder {
 
     /**
-     * One batch.
+     * A batch and its position in the result.
      *
-     * @param from its first byte among all that was found
-     * @param to the byte after its last one
+     * @param from the index of its first byte
+     * @param to the index after its last byte
      */
     record Placed(FoundBatch batch, int from, int to) {}
 
@@ -45,16 +45,16 @@ final class BatchFinder {
     }
 
     /**
-     * The batches up to the one with an offset, or all. What it read stays the caller's.
+     * Returns the batches up to the one that contains {@code lastOffset}. The caller must still release the result.
      *
-     * @param keysFrom from which offset on the keys are wanted; that takes unpacking the records
+     * @param keysFrom the first offset whose key is needed
      */
     static List<Placed> find(Read.Result read, long lastOffset, long keysFrom) {
         List<Read.AbortedTransaction> aborted = read.aborted();
         BatchFinder finder = new BatchFinder(aborted == null ? List.of() : aborted, keysFrom);
         int position = 0;
         for (LogSlice slice : read.records().slices()) {
-            if (!finder.look(slice, position, lastOffset)) {
+            if (!finder.scan(slice, position, lastOffset)) {
                 break;
             }
             position += slice.sizeBytes();
@@ -62,8 +62,8 @@ final class BatchFinder {
         return finder.found;
     }
 
-    /** @return whether to go on */
-    private boolean look(LogSlice slice, int position, long lastOffset) {
+    /** Returns false if the slice contains {@code lastOffset}. */
+    private boolean scan(LogSlice slice, int position, long lastOffset) {
         int at = 0;
         while (slice.sizeBytes() - at >= BatchLayout.HEADER_BYTES) {
             view.at(header(slice, at), 0);
@@ -92,7 +92,7 @@ final class BatchFinder {
             case LogSlice.OfFile file -> {
                 int read = file.file().file().read(header, file.position() + at);
                 if (read != BatchLayout.HEADER_BYTES) {
-                    throw new IllegalStateException("a segment is shorter than its log says");
+                    throw new IllegalStateException("unexpected end of a segment");
                 }
             }
         }
@@ -104,7 +104,7 @@ final class BatchFinder {
             abortedProducers.add(aborted.removeFirst().producerId());
         }
         if (view.isControl()) {
-            // The end of the producer's transaction; what it writes next is another one.
+            // The marker ends the producer's transaction, so its next records belong to another one.
             abortedProducers.remove(view.producerId());
             return false;
         }

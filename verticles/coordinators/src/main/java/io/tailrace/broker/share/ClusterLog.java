@@ -7,12 +7,12 @@ import io.tailrace.cluster.bus.PartitionKey;
 import io.vertx.core.Future;
 import java.util.Optional;
 
-/** The partitions of all nodes. */
+/** Reaches the partitions of all nodes. */
 public interface ClusterLog {
 
     /**
-     * Asks the leader of a partition, which must be the only one that the request names. The future completes on the context that asked, and fails only if
-     * a shard of this node cannot be reached now; what cannot be had of others is refused with a retriable error.
+     * Sends a request for one partition to its leader. The future completes on the caller's context, and fails only if
+     * a shard of this node is unreachable. If another node is unreachable, the reply has a retriable error.
      *
      * @param sender if present, the leader rejects an append or an offset lookup unless this leadership is current
      */

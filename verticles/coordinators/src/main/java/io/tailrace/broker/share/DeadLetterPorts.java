@@ -7,10 +7,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * What dead letters need of the node around them.
+ * The dependencies of {@link DeadLetters}.
  *
- * @param producerIds a new one each time
- * @param createsTopics whether a topic for them is created when it is missing (errors.deadletterqueue.auto.create.topics.enable)
+ * @param producerIds returns a new id on each call
+ * @param createsTopics {@code errors.deadletterqueue.auto.create.topics.enable}
  */
 public record DeadLetterPorts(
         ClusterLog log,

@@ -21,11 +21,11 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 
 /**
- * Dead letters as records: those of the source with headers that name their origin, as Kafka names them (KIP-1191). Reads files, so it runs on a worker
- * thread.
+ * Builds dead letters: the source's records, with Kafka's headers for their origin (KIP-1191). It reads files, so it
+ * runs on a worker thread.
  *
- * @param copy whether key, value and headers are kept; the time always is
- * @param deliveryLimit records with so many deliveries were not rejected, but given up
+ * @param copy true if key, value and headers are kept; the timestamp always is
+ * @param deliveryLimit a record with this many deliveries is reported as exhausted, not as rejected
  */
 record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int deliveryLimit) {
 
@@ -35,23 +35,23 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
     private static final String OFFSET = PREFIX + "offset";
     private static final String GROUP = PREFIX + "group";
 
-    /** A batch is closed when it is that long: well below what topics take by default. */
+    /** A batch is closed at this size, which is well below the default {@code max.message.bytes}. */
     private static final long BATCH_BYTES = 256 * 1024;
 
     /**
-     * Letters for the first of some records.
+     * The letters for a prefix of the due records.
      *
-     * @param upTo the last offset that was looked at: none is missing up to there
+     * @param upTo the last offset that was examined; no letter is missing up to there
      */
     record Letters(List<SimpleRecord> records, long upTo) {}
 
     /**
-     * Makes letters of what a read has found.
+     * Builds the letters for the due records in the result of a read.
      *
-     * @param due in order
-     * @param most letters at once
+     * @param due in offset order
+     * @param maxLetters the maximum number of letters to return
      */
-    Letters letters(Read.Result found, List<GivenUp> due, int most) {
+    Letters letters(Read.Result found, List<GivenUp> due, int maxLetters) {
         List<SimpleRecord> letters = new ArrayList<>();
         long bytes = 0;
         long upTo = -1;
@@ -71,7 +71,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                             }
                         }
                         upTo = record.offset();
-                        if (letters.size() >= most || bytes >= BATCH_BYTES) {
+                        if (letters.size() >= maxLetters || bytes >= BATCH_BYTES) {
                             return new Letters(letters, upTo);
                         }
                     }
@@ -85,7 +85,7 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
                                     (byte[]) null,
                                     null,
                                     headers(List.of(), offset, range.deliveries())));
-                            if (letters.size() >= most) {
+                            if (letters.size() >= maxLetters) {
                                 return new Letters(letters, offset);
                             }
                         }
@@ -125,12 +125,12 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
         headers.add(new RecordHeader(name, value.getBytes(UTF_8)));
     }
 
-    /** The same letter without the value, for a topic that does not take it as it is. */
+    /** Returns the letter without its value, for a topic whose size limit it exceeds. */
     static SimpleRecord withoutValue(SimpleRecord letter) {
         return new SimpleRecord(letter.timestamp(), Utils.toNullableArray(letter.key()), null, letter.headers());
     }
 
-    /** The offsets of this origin's records among letters, as they stand there. */
+    /** Returns the source offsets of this origin's letters in the result of a read, as the headers spell them. */
     Set<String> offsetsIn(Read.Result letters) {
         Set<String> offsets = new HashSet<>();
         RecordBatchView batch =
@@ -154,7 +154,9 @@ record DeadLetterRecords(ShareKey origin, String topic, boolean copy, int delive
         return offsets;
     }
 
-    /** Ours come last: a letter of a letter has the headers of both. */
+    /**
+     * Returns the last header of a name. The letter of a letter has two sets of headers, and the newer one comes last.
+     */
     private static String last(Header[] headers, String name) {
         for (int i = headers.length - 1; i >= 0; i--) {
             if (headers[i].key().equals(name)) {

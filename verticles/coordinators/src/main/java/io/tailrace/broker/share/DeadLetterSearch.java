@@ -17,14 +17,16 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Looks for the letters of one partition among the newest {@value #BACK} of its dead letter topic. On the context of its verticle.
+ * Searches the newest {@value #MAX_RECORDS} records of a dead letter topic for the letters of one partition. Confined
+ * to the context of its verticle.
  *
- * <p>The search reads to the end of the log, not only to the high watermark: the former leader's last letters may still wait for a follower.
+ * <p>The search reads to the end of the log, not only to the high watermark: the former leader's last letters may still
+ * wait for a follower.
  */
 final class DeadLetterSearch {
 
     /** Other producers may have written since the former leader wrote these letters. */
-    private static final int BACK = 100_000;
+    private static final int MAX_RECORDS = 100_000;
 
     private static final int READ_BYTES = 1 << 20;
     private static final long WAIT_MS = 5_000;
@@ -47,10 +49,10 @@ final class DeadLetterSearch {
         this.records = records;
     }
 
-    /** The source offsets of the records that already have a letter. */
+    /** Returns the source offsets of the records that already have a letter. */
     Future<Set<String>> find() {
         return offset(EARLIEST).compose(first -> offset(LATEST)
-                .compose(end -> read(Math.max(first, end - BACK), end))
+                .compose(end -> read(Math.max(first, end - MAX_RECORDS), end))
                 .map(read -> offsets));
     }
 
@@ -86,14 +88,14 @@ final class DeadLetterSearch {
                         ? Future.succeededFuture()
                         : Future.failedFuture("the newest records of the dead letter topic are not committed yet");
             }
-            return context.executeBlocking(() -> look(found), false)
+            return context.executeBlocking(() -> scan(found), false)
                     .onComplete(any -> found.records().release())
                     .compose(next -> read(next, end));
         });
     }
 
-    /** @return where to read on */
-    private long look(Read.Result found) {
+    /** Returns the next offset to read. */
+    private long scan(Read.Result found) {
         offsets.addAll(records.offsetsIn(found));
         long next = 0;
         for (var batch : SlicedBatches.all(found.records()).batches()) {

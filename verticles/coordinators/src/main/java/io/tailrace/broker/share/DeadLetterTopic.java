@@ -14,33 +14,33 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Where the dead letters of one partition go. */
-record DeadLetterTopic(ShareSurroundings around, PartitionKey source) {
+/** Finds the destination for the dead letters of one partition. */
+record DeadLetterTopic(ShareServices services, PartitionKey source) {
 
     private static final long TIMEOUT_MS = 10_000;
 
-    /** Finds a topic that takes dead letters, or creates it where that is allowed. Fails with what is to be done about it. */
+    /** Returns a topic that accepts dead letters, and creates it if that is allowed. A failure names the remedy. */
     Future<TopicImage> find(String name) {
-        Optional<TopicImage> known = around.metadata().image().topic(name);
+        Optional<TopicImage> known = services.metadata().image().topic(name);
         if (known.isPresent()) {
             boolean takes = "true"
-                    .equals(around.metadata()
+                    .equals(services.metadata()
                             .image()
                             .configs(ConfigTarget.topic(name))
                             .get(ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG));
             return takes
                     ? Future.succeededFuture(known.get())
-                    : Future.failedFuture("topic " + name + " does not take them: set "
+                    : Future.failedFuture("topic " + name + " does not accept dead letters: set "
                             + ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG + "=true on it");
         }
-        if (!around.deadLetters().createsTopics().getAsBoolean()) {
+        if (!services.deadLetters().createsTopics().getAsBoolean()) {
             return Future.failedFuture("topic " + name + " does not exist: create it with "
                     + ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG + "=true");
         }
-        return around.deadLetters()
+        return services.deadLetters()
                 .controller()
                 .submit(new CreateTopics(List.of(creation(name)), false), TIMEOUT_MS)
-                .compose(done -> around.metadata()
+                .compose(done -> services.metadata()
                         .image()
                         .topic(name)
                         .map(Future::succeededFuture)
@@ -52,7 +52,7 @@ record DeadLetterTopic(ShareSurroundings around, PartitionKey source) {
                 name, -1, -1, new TreeMap<>(), Map.of(ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG, Optional.of("true")));
     }
 
-    /** The partition for letters of the source's one. */
+    /** Returns the partition that gets the source's letters. */
     PartitionKey partition(TopicImage topic) {
         return PartitionKey.of(topic, source.partition() % topic.partitions().size());
     }

@@ -27,31 +27,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the records that a group has given up to its dead letter topic, each once.
+ * Writes the records that a group has given up to its dead letter topic, each once.
  *
- * <p>The order is: save that a record is given up, write its letter, save that the letter is written. So a record with a letter
- * is never delivered again, and a new leader searches for the former one's letters before it writes any. The search fences the
- * former leader: the dead letter topic rejects its writes from then on. An idempotent producer
+ * <p>The order is: save that a record is given up, write its letter, save that the letter is written. So a record with
+ * a letter is never delivered again, and a new leader searches for the former one's letters before it writes any. The
+ * search fences the former leader: the dead letter topic rejects its writes from then on. An idempotent producer
  * repeats a batch with an unknown outcome unchanged. Failed writes are retried without a time limit.
  *
- * <p>On the context of its verticle.
+ * <p>Confined to the context of its verticle.
  */
 final class DeadLetters {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetters.class);
 
     private static final int READ_BYTES = 1 << 20;
-    private static final int MOST = 1_000;
+    private static final int MAX_LETTERS = 1_000;
     private static final long TIMEOUT_MS = 30_000;
     private static final Backoff BACKOFF = new Backoff(500, 30_000);
     private static final short ACKS_ALL = -1;
     private static final short PRODUCER_EPOCH = 0;
-    private static final long NOBODY = -1;
+    private static final long NO_PRODUCER_ID = -1;
 
-    /** Letters on their way: they stay the same until they are written. */
+    /** A batch in flight. Retries send it unchanged. */
     private record Batch(PartitionKey to, List<SimpleRecord> letters, List<GivenUp> due, long upTo) {}
 
-    private final ShareSurroundings around;
+    private final ShareServices services;
     private final ShareKey key;
     private final PartitionKey partition;
     private final LeaderClaim leadership;
@@ -59,60 +59,59 @@ final class DeadLetters {
     private final Runnable onChange;
     private final DeadLetterTopic topic;
 
-    /** What is known to be written about the partition. */
+    /** The partition's state that is known to be saved. */
     private SavedShare written = SavedShare.startingAt(0);
 
     private boolean busy;
     private boolean ended;
 
-    /** Whether some of the letters may be written already. */
-    private boolean unsure;
+    /** True if some of the due letters may have been written already. */
+    private boolean mayHaveLetters;
 
     private @Nullable Batch batch;
-    private long producerId = NOBODY;
+    private long producerId = NO_PRODUCER_ID;
     private int sequence;
-    private int most = MOST;
+    private int maxLetters = MAX_LETTERS;
     private int failures;
 
     /** @param onChange called when the partition's state must be saved */
-    DeadLetters(
-            ShareSurroundings around, ShareKey key, LeaderClaim leadership, SharePartition share, Runnable onChange) {
-        this.around = around;
+    DeadLetters(ShareServices services, ShareKey key, LeaderClaim leadership, SharePartition share, Runnable onChange) {
+        this.services = services;
         this.key = key;
         this.partition = leadership.partition();
         this.leadership = leadership;
         this.share = share;
         this.onChange = onChange;
-        this.topic = new DeadLetterTopic(around, partition);
+        this.topic = new DeadLetterTopic(services, partition);
     }
 
-    /** Goes on where another leader has stopped. */
+    /** Continues the work of an earlier leader. */
     void takeOver(SavedShare saved) {
-        unsure = true;
+        mayHaveLetters = true;
         written(saved);
     }
 
-    /** What is written about the partition now: records that are given up there may have their letters. */
+    /** Receives the saved state. Letters may now be written for the records that it lists as given up. */
     void written(SavedShare saved) {
         written = saved;
-        goOn();
+        proceed();
     }
 
-    /** Whether there is nothing to bring. */
+    /** Returns true if no letter is due. */
     boolean isIdle() {
         return !busy;
     }
 
-    private void goOn() {
+    private void proceed() {
         if (busy || ended) {
             return;
         }
         List<GivenUp> due = share.givenUp(written);
         if (due.isEmpty()) {
-            unsure = false;
+            mayHaveLetters = false;
         } else {
             busy = true;
-            bring(due);
+            writeLetters(due);
         }
     }
 
@@ -121,15 +120,15 @@ final class DeadLetters {
         ended = true;
     }
 
-    private void bring(List<GivenUp> due) {
-        if (around.deadLetterTopic(key.groupId()).isEmpty()) {
-            // The group does not want any more letters.
+    private void writeLetters(List<GivenUp> due) {
+        if (services.deadLetterTopic(key.groupId()).isEmpty()) {
+            // The group no longer has a dead letter topic.
             due.forEach(range -> share.setAside(range.first(), range.last()));
             done();
             return;
         }
-        topic.find(around.deadLetterTopic(key.groupId()))
-                .compose(found -> unsure ? withoutThoseThere(found, due) : round(found, due))
+        topic.find(services.deadLetterTopic(key.groupId()))
+                .compose(found -> mayHaveLetters ? skipExistingLetters(found, due) : round(found, due))
                 .onComplete(round -> {
                     if (ended) {
                         return;
@@ -138,7 +137,7 @@ final class DeadLetters {
                         failures = 0;
                         done();
                     } else {
-                        again(due, round.cause());
+                        retry(due, round.cause());
                     }
                 });
     }
@@ -146,29 +145,29 @@ final class DeadLetters {
     private void done() {
         busy = false;
         onChange.run();
-        goOn();
+        proceed();
     }
 
-    private void again(List<GivenUp> due, Throwable why) {
+    private void retry(List<GivenUp> due, Throwable cause) {
         long pauseMs = BACKOFF.delayMs(failures);
         if (failures++ % 10 == 0) {
             LOG.warn(
-                    "group={} {}: dead letters wait and are tried again: {}",
+                    "group={} {}: cannot write dead letters, retrying: {}",
                     key.groupId(),
                     partition.topicPartition(),
-                    why.getMessage());
+                    cause.getMessage());
         }
-        around.vertx().setTimer(pauseMs, rang -> {
+        services.vertx().setTimer(pauseMs, timer -> {
             if (!ended) {
-                bring(due);
+                writeLetters(due);
             }
         });
     }
 
     /** Skips the records for which a former leader has written a letter. */
-    private Future<Void> withoutThoseThere(TopicImage to, List<GivenUp> due) {
+    private Future<Void> skipExistingLetters(TopicImage to, List<GivenUp> due) {
         return new DeadLetterSearch(
-                        around.context(), around.deadLetters().log(), leadership, topic.partition(to), records())
+                        services.context(), services.deadLetters().log(), leadership, topic.partition(to), records())
                 .find()
                 .map(offsets -> {
                     for (GivenUp range : due) {
@@ -178,7 +177,7 @@ final class DeadLetters {
                             }
                         }
                     }
-                    unsure = false;
+                    mayHaveLetters = false;
                     return null;
                 });
     }
@@ -187,8 +186,8 @@ final class DeadLetters {
         return new DeadLetterRecords(
                 key,
                 partition.topic(),
-                GroupConfigs.copiesDeadLetters(around.configs(key.groupId())),
-                around.limits(key.groupId()).deliveries());
+                GroupConfigs.copiesDeadLetters(services.configs(key.groupId())),
+                services.limits(key.groupId()).deliveries());
     }
 
     private Future<Void> round(TopicImage to, List<GivenUp> due) {
@@ -203,27 +202,27 @@ final class DeadLetters {
                 new ReadGate(0),
                 new ByteBudget(READ_BYTES),
                 List.of(new Read.Part(partition, from, READ_BYTES, -1, -1)));
-        return around.bus().ask(around.bus().shardOf(partition), read).compose(reply -> {
+        return services.bus().ask(services.bus().shardOf(partition), read).compose(reply -> {
             Read.Result found = reply.results().get(0);
             if (found.logStartOffset() > from) {
-                // Retention was quicker.
+                // Retention has deleted the records.
                 found.records().release();
                 share.logStartsAt(found.logStartOffset());
                 return Future.succeededFuture();
             }
             if (found.error() != Errors.NONE || found.records().isEmpty()) {
                 found.records().release();
-                return Future.failedFuture("its record cannot be read now: " + found.error());
+                return Future.failedFuture("cannot read the source record: " + found.error());
             }
             DeadLetterRecords records = records();
-            int atOnce = most;
-            return around.context()
+            int atOnce = maxLetters;
+            return services.context()
                     .executeBlocking(() -> records.letters(found, due, atOnce), false)
                     .onComplete(any -> found.records().release())
                     .compose(letters -> {
                         Batch next = new Batch(topic.partition(to), letters.records(), due, letters.upTo());
                         if (next.letters.isEmpty()) {
-                            // Compaction has taken what was there.
+                            // Compaction has removed the records.
                             setAside(next);
                             return Future.succeededFuture();
                         }
@@ -234,8 +233,8 @@ final class DeadLetters {
     }
 
     private Future<Void> write(Batch open) {
-        if (producerId == NOBODY) {
-            return around.deadLetters().producerIds().get().compose(id -> {
+        if (producerId == NO_PRODUCER_ID) {
+            return services.deadLetters().producerIds().get().compose(id -> {
                 producerId = id;
                 sequence = 0;
                 return write(open);
@@ -248,7 +247,7 @@ final class DeadLetters {
                 ACKS_ALL,
                 System.currentTimeMillis() + TIMEOUT_MS,
                 List.of(new Append.Part(open.to, -1, records.buffer())));
-        return around.deadLetters()
+        return services.deadLetters()
                 .log()
                 .ask(open.to, append, Optional.of(leadership))
                 .compose(reply -> afterWrite(open, reply.results().get(0)));
@@ -258,26 +257,26 @@ final class DeadLetters {
         switch (result.error()) {
             case NONE -> {
                 sequence += open.letters.size();
-                most = MOST;
+                maxLetters = MAX_LETTERS;
                 batch = null;
                 setAside(open);
                 return Future.succeededFuture();
             }
             case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> {
-                return smaller(open);
+                return shrink(open);
             }
             case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH -> {
-                // The topic has lost its end, or forgotten the producer.
-                producerId = NOBODY;
+                // The topic was truncated, or has expired the producer's state.
+                producerId = NO_PRODUCER_ID;
                 batch = null;
-                unsure = true;
+                mayHaveLetters = true;
             }
             default -> {}
         }
         return Future.failedFuture(result.message() == null ? result.error().message() : result.message());
     }
 
-    /** Only those that the batch was made for: others between them may have been given up since. */
+    /** Marks only the batch's own ranges as written. Records between them may have been given up since. */
     private void setAside(Batch done) {
         for (GivenUp range : done.due) {
             if (range.first() <= done.upTo) {
@@ -286,19 +285,22 @@ final class DeadLetters {
         }
     }
 
-    /** Writes the letters one by one. One that is too large goes without its value; its headers name the source. */
-    private Future<Void> smaller(Batch open) {
+    /**
+     * Retries with single letters. A single letter that is too large loses its value; its headers still name the
+     * source.
+     */
+    private Future<Void> shrink(Batch open) {
         if (open.letters.size() > 1) {
-            most = 1;
+            maxLetters = 1;
             batch = null;
             return Future.succeededFuture();
         }
         SimpleRecord letter = open.letters.get(0);
         if (!letter.value().hasRemaining()) {
-            return Future.failedFuture("the topic takes no record as large as that");
+            return Future.failedFuture("the letter exceeds the topic's max.message.bytes");
         }
         LOG.warn(
-                "group={} {}: a dead letter is larger than its topic takes, and is written without its value",
+                "group={} {}: a dead letter exceeds its topic's max.message.bytes, and is written without its value",
                 key.groupId(),
                 partition.topicPartition());
         Batch less = new Batch(open.to, List.of(DeadLetterRecords.withoutValue(letter)), open.due, open.upTo);

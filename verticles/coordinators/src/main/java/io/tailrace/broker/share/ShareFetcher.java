@@ -13,16 +13,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch of a member: goes through its partitions one after the other until it has enough, and waits at all of them if none has anything.
+ * Serves one fetch of a member. It visits the partitions in turn until it has enough records, and waits at all of them
+ * if none has any.
  *
- * <p>On the context of its verticle.
+ * <p>Confined to the context of its verticle.
  */
 final class ShareFetcher {
 
-    private final ShareSurroundings around;
+    private final ShareServices services;
     private final Call<?> call;
     private final ShareCall.Fetch fetch;
-    private final List<LedShare> shares;
+    private final List<SharePartitionHost> shares;
     private final BiConsumer<ShareFetcher, ShareCall.Fetched> answer;
     private final List<Handout> handouts = new ArrayList<>();
 
@@ -35,19 +36,19 @@ final class ShareFetcher {
     private boolean answered;
     private long timerId = -1;
 
-    /** Null unless it waits for as much as the member asked for. */
-    private @Nullable EnoughBytes enough;
+    /** Null unless the fetch waits for its {@code min.bytes}. */
+    private @Nullable MinBytesWait enough;
 
     private boolean isEnough;
 
     /** @param shares one for each partition of the fetch, in order */
     ShareFetcher(
-            ShareSurroundings around,
+            ShareServices services,
             Call<?> call,
             ShareCall.Fetch fetch,
-            List<LedShare> shares,
+            List<SharePartitionHost> shares,
             BiConsumer<ShareFetcher, ShareCall.Fetched> answer) {
-        this.around = around;
+        this.services = services;
         this.isEnough = fetch.minBytes() <= 1;
         this.call = call;
         this.fetch = fetch;
@@ -67,27 +68,27 @@ final class ShareFetcher {
         return fetch.memberId();
     }
 
-    /** Whether the fetch has ended and takes no more records. */
+    /** Returns true if the fetch has ended and accepts no more records. */
     boolean isEnded() {
         return ended;
     }
 
     void start() {
         shares.forEach(share -> share.await(this));
-        goOn();
+        proceed();
     }
 
-    /** One of its partitions may have something now. */
+    /** Reports that one of its partitions may have records now. */
     void wake() {
         if (busy) {
             wokenMeanwhile = true;
         } else if (!answered && enough == null) {
             next = 0;
-            goOn();
+            proceed();
         }
     }
 
-    /** Answers with what there is, and takes no more. */
+    /** Responds with the records acquired so far. */
     void end() {
         ended = true;
         if (!busy) {
@@ -95,12 +96,12 @@ final class ShareFetcher {
         }
     }
 
-    private void goOn() {
+    private void proceed() {
         if (!isEnough && !ended && waitsForMore()) {
             return;
         }
         while (!ended && next < shares.size() && records < fetch.maxRecords() && bytes < fetch.maxBytes()) {
-            LedShare share = shares.get(next);
+            SharePartitionHost share = shares.get(next);
             if (share.failure() != Errors.NONE) {
                 handouts.add(Handout.refused(next, share.failure()));
                 next++;
@@ -118,7 +119,7 @@ final class ShareFetcher {
         } else if (wokenMeanwhile) {
             wokenMeanwhile = false;
             next = 0;
-            goOn();
+            proceed();
         } else {
             isEnough = fetch.minBytes() <= 1;
             armDeadline();
@@ -127,7 +128,7 @@ final class ShareFetcher {
 
     private void armDeadline() {
         if (timerId < 0) {
-            timerId = around.vertx()
+            timerId = services.vertx()
                     .setTimer(Math.max(1, fetch.deadlineMs() - System.currentTimeMillis()), late -> onDeadline());
         }
     }
@@ -140,26 +141,26 @@ final class ShareFetcher {
         } else {
             stopWaitingForMore();
             isEnough = true;
-            goOnFromTheBeginning();
+            restart();
         }
     }
 
-    private void goOnFromTheBeginning() {
+    private void restart() {
         if (!answered && !busy) {
             next = 0;
-            goOn();
+            proceed();
         }
     }
 
     private void stopWaitingForMore() {
-        EnoughBytes waiting = enough;
+        MinBytesWait waiting = enough;
         enough = null;
         if (waiting != null) {
             waiting.end();
         }
     }
 
-    /** Returns whether to go on later. */
+    /** Waits for {@code min.bytes}. Returns false if the fetch must continue now. */
     private boolean waitsForMore() {
         if (shares.stream().anyMatch(share -> share.failure() != Errors.NONE)
                 || System.currentTimeMillis() >= fetch.deadlineMs()) {
@@ -170,13 +171,13 @@ final class ShareFetcher {
                 .flatMap(share -> share.ahead(fetch.minBytes()).stream())
                 .toList();
         if (!parts.isEmpty()) {
-            EnoughBytes waiting = new EnoughBytes(around, fetch);
+            MinBytesWait waiting = new MinBytesWait(services, fetch);
             enough = waiting;
             waiting.await(parts).onComplete(there -> {
                 if (enough == waiting) {
                     enough = null;
                     isEnough = there.result();
-                    goOnFromTheBeginning();
+                    restart();
                 }
             });
         }
@@ -187,7 +188,7 @@ final class ShareFetcher {
         return handouts.stream().anyMatch(handout -> handout.partition() == partition);
     }
 
-    /** A partition has handed something out. */
+    /** Receives the records of the current partition, and continues with the next. */
     void got(Handout handout) {
         handouts.add(handout);
         handout.acquired().forEach(part -> records += (int) (part.last() - part.first() + 1));
@@ -195,11 +196,11 @@ final class ShareFetcher {
         passed();
     }
 
-    /** A partition had nothing after all. */
+    /** Continues with the next partition. */
     void passed() {
         busy = false;
         next++;
-        goOn();
+        proceed();
     }
 
     private void finish() {
@@ -208,7 +209,7 @@ final class ShareFetcher {
         }
         answered = true;
         if (timerId >= 0) {
-            around.vertx().cancelTimer(timerId);
+            services.vertx().cancelTimer(timerId);
         }
         stopWaitingForMore();
         shares.forEach(share -> share.leave(this));

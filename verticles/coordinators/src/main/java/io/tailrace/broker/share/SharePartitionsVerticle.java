@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharePartitionsVerticle extends VerticleBase {
 
-    /** What it needs from the node around it. */
+    /** The verticle's dependencies. */
     public record Ports(
             Bus bus,
             MetadataView metadata,
@@ -39,21 +39,21 @@ public final class SharePartitionsVerticle extends VerticleBase {
             ShareRules rules,
             DeadLetterPorts deadLetters) {}
 
-    private static final long LEAVE_AGAIN_MS = 1_000;
+    private static final long UNLOAD_RETRY_MS = 1_000;
 
-    /** The most locks in one list; a longer one would be unreadable. */
-    private static final int MOST_TOLD = 1_000;
+    /** The maximum number of locks in a listing. A longer one would be unreadable. */
+    private static final int MAX_LISTED_LOCKS = 1_000;
 
     private final int shard;
     private final Ports ports;
     private final Replies replies = new Replies();
-    private final Map<ShareKey, LedShare> shares = new HashMap<>();
+    private final Map<ShareKey, SharePartitionHost> shares = new HashMap<>();
     private final Set<ShareFetcher> fetchers = new LinkedHashSet<>();
     private @Nullable MessageConsumer<Call<ShareCall<?>>> consumer;
-    private ShareSurroundings around;
+    private ShareServices services;
     private boolean imageScheduled;
 
-    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
+    @SuppressWarnings("NullAway.Init") // start() initializes the other fields
     public SharePartitionsVerticle(int shard, Ports ports) {
         this.shard = shard;
         this.ports = ports;
@@ -61,7 +61,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        around = new ShareSurroundings(
+        services = new ShareServices(
                 vertx,
                 context,
                 ports.bus(),
@@ -71,9 +71,9 @@ public final class SharePartitionsVerticle extends VerticleBase {
                 ports.deadLetters(),
                 replies::flush);
         ports.metadata().onChange(image -> context.runOnContext(applied -> scheduleImage()));
-        MessageConsumer<Call<ShareCall<?>>> made = ports.bus().serveShare(shard, this::take);
-        consumer = made;
-        return made.completion();
+        MessageConsumer<Call<ShareCall<?>>> created = ports.bus().serveShare(shard, this::take);
+        consumer = created;
+        return created.completion();
     }
 
     private void take(Call<ShareCall<?>> call) {
@@ -100,15 +100,15 @@ public final class SharePartitionsVerticle extends VerticleBase {
                 .flatMap(share -> share.locks().stream()
                         .map(lock ->
                                 new ShareCall.PartitionLock(share.partition().topicPartition(), lock)))
-                .limit(MOST_TOLD)
+                .limit(MAX_LISTED_LOCKS)
                 .toList());
     }
 
     private void fetch(Call<?> call, ShareCall.Fetch fetch) {
-        List<LedShare> led = fetch.partitions().stream()
+        List<SharePartitionHost> led = fetch.partitions().stream()
                 .map(partition -> share(fetch.groupId(), partition))
                 .toList();
-        ShareFetcher fetcher = new ShareFetcher(around, call, fetch, led, (done, answer) -> {
+        ShareFetcher fetcher = new ShareFetcher(services, call, fetch, led, (done, answer) -> {
             fetchers.remove(done);
             replies.reply(done.call(), answer);
             replies.flush();
@@ -125,20 +125,20 @@ public final class SharePartitionsVerticle extends VerticleBase {
     }
 
     private void release(ShareCall.Release gone) {
-        for (LedShare share : List.copyOf(shares.values())) {
+        for (SharePartitionHost share : List.copyOf(shares.values())) {
             if (share.key().groupId().equals(gone.groupId()) && share.release(gone.memberId())) {
-                leaveWhenWritten(share);
+                unloadWhenIdle(share);
             }
         }
     }
 
-    private void leaveWhenWritten(LedShare share) {
+    private void unloadWhenIdle(SharePartitionHost share) {
         if (share.isIdle()) {
             share.fail(Errors.NOT_LEADER_OR_FOLLOWER);
         } else {
-            vertx.setTimer(LEAVE_AGAIN_MS, rang -> {
+            vertx.setTimer(UNLOAD_RETRY_MS, timer -> {
                 if (!share.hasMembers()) {
-                    leaveWhenWritten(share);
+                    unloadWhenIdle(share);
                 }
             });
         }
@@ -147,7 +147,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
     private void acknowledge(Call<?> call, ShareCall.Acknowledge said) {
         Errors[] errors = new Errors[said.said().size()];
         int[] missing = {errors.length};
-        int lockMs = around.limits(said.groupId()).lockMs();
+        int lockMs = services.limits(said.groupId()).lockMs();
         if (errors.length == 0) {
             replies.reply(call, new ShareCall.Acknowledged(lockMs, List.of()));
         }
@@ -164,27 +164,27 @@ public final class SharePartitionsVerticle extends VerticleBase {
         }
     }
 
-    private LedShare share(String groupId, PartitionKey partition) {
+    private SharePartitionHost share(String groupId, PartitionKey partition) {
         ShareKey key = new ShareKey(groupId, partition.topicId(), partition.partition());
-        LedShare known = shares.get(key);
+        SharePartitionHost known = shares.get(key);
         if (known != null) {
             return known;
         }
         ClusterImage image = ports.metadata().image();
         PartitionImage led = led(image, partition);
-        LedShare made = new LedShare(
-                around, key, partition, led == null ? -1 : led.leaderEpoch(), failed -> shares.remove(key, failed));
+        SharePartitionHost created = new SharePartitionHost(
+                services, key, partition, led == null ? -1 : led.leaderEpoch(), failed -> shares.remove(key, failed));
         if (led == null) {
-            made.fail(elsewhere(image, partition));
+            created.fail(leadershipError(image, partition));
         } else {
-            shares.put(key, made);
-            made.load();
+            shares.put(key, created);
+            created.load();
         }
-        return made;
+        return created;
     }
 
-    /** Why a partition is not to be asked for here; NONE if it is. */
-    private Errors elsewhere(ClusterImage image, PartitionKey partition) {
+    /** Returns the error for a partition that this node does not lead, or NONE. */
+    private Errors leadershipError(ClusterImage image, PartitionKey partition) {
         if (led(image, partition) != null) {
             return Errors.NONE;
         }
@@ -195,7 +195,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
         return partition.in(image).filter(it -> it.leader() == ports.nodeId()).orElse(null);
     }
 
-    /** Many images in a row are looked at once. */
+    /** Coalesces a burst of images into one update. */
     private void scheduleImage() {
         if (!imageScheduled) {
             imageScheduled = true;
@@ -206,7 +206,7 @@ public final class SharePartitionsVerticle extends VerticleBase {
     private void follow() {
         imageScheduled = false;
         ClusterImage image = ports.metadata().image();
-        for (LedShare share : new ArrayList<>(shares.values())) {
+        for (SharePartitionHost share : new ArrayList<>(shares.values())) {
             PartitionImage led = led(image, share.partition());
             if (led == null || led.leaderEpoch() != share.leaderEpoch() || share.isOutdated()) {
                 share.fail(Errors.NOT_LEADER_OR_FOLLOWER);
@@ -218,8 +218,8 @@ public final class SharePartitionsVerticle extends VerticleBase {
     /** Answers all waiting requests. */
     @Override
     public Future<?> stop() {
-        Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
-        return silent.andThen(unregistered -> {
+        Future<?> unregistration = consumer == null ? Future.succeededFuture() : consumer.unregister();
+        return unregistration.andThen(unregistered -> {
             List.copyOf(fetchers).forEach(ShareFetcher::end);
             List.copyOf(shares.values()).forEach(share -> share.fail(Errors.NOT_LEADER_OR_FOLLOWER));
             replies.flush();

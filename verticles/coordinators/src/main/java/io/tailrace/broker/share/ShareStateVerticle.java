@@ -27,11 +27,14 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
-/** The coordinators of this node that keep the state of share groups, on an event loop: the partitions of {@code __share_group_state} that it leads. */
+/**
+ * Runs the share coordinators of this node on an event loop: one for each partition of {@code __share_group_state} that
+ * it leads.
+ */
 public final class ShareStateVerticle extends VerticleBase {
 
-    private static final HostedCoordinator.Asker<ShareStateAnswer> NOBODY =
-            new HostedCoordinator.Asker<>(answer -> {}, error -> {});
+    private static final HostedCoordinator.Callbacks<ShareStateAnswer> IGNORED =
+            new HostedCoordinator.Callbacks<>(answer -> {}, error -> {});
 
     private final Bus bus;
     private final MetadataView metadata;
@@ -39,14 +42,14 @@ public final class ShareStateVerticle extends VerticleBase {
     private final int nodeId;
     private final Replies replies = new Replies();
 
-    /** Topics that were deleted while the coordinator of a partition was not active. */
+    /** The topics that were deleted while a partition was not loaded. */
     private final Map<Integer, Set<Uuid>> topicsToDrop = new HashMap<>();
 
     private @Nullable MessageConsumer<Call<ShareStateCall>> consumer;
     private CoordinatorHost<ShareStateRequest, ShareStateAnswer, Void> host;
     private ClusterImage seen = ClusterImage.empty("");
 
-    @SuppressWarnings("NullAway.Init") // the fields of a verticle are set by start
+    @SuppressWarnings("NullAway.Init") // start() initializes the other fields
     public ShareStateVerticle(Bus bus, MetadataView metadata, Function<ClusterImage, ConfigLayers> layers, int nodeId) {
         this.bus = bus;
         this.metadata = metadata;
@@ -64,7 +67,7 @@ public final class ShareStateVerticle extends VerticleBase {
                         partition -> true,
                         ShareStateRecords.codec(),
                         ShareStateMachine::new),
-                this::tellDroppedTopics,
+                this::sendDroppedTopics,
                 replies::flush);
         consumer = bus.serveShareStates(this::take);
         host.start(this::dropDeletedTopics);
@@ -75,7 +78,7 @@ public final class ShareStateVerticle extends VerticleBase {
         host.request(
                 call.request().partition(),
                 call.request().request(),
-                new HostedCoordinator.Asker<>(
+                new HostedCoordinator.Callbacks<>(
                         answer -> replies.reply(call, answer),
                         error -> replies.reply(call, ShareStateAnswer.refused(error))));
     }
@@ -90,24 +93,24 @@ public final class ShareStateVerticle extends VerticleBase {
                 topicsToDrop
                         .computeIfAbsent(coordinator.partition().partition(), first -> new HashSet<>())
                         .addAll(deleted);
-                tellDroppedTopics(coordinator);
+                sendDroppedTopics(coordinator);
             });
         }
     }
 
-    private void tellDroppedTopics(HostedCoordinator<ShareStateRequest, ShareStateAnswer, Void> coordinator) {
+    private void sendDroppedTopics(HostedCoordinator<ShareStateRequest, ShareStateAnswer, Void> coordinator) {
         if (coordinator.isActive()) {
             Set<Uuid> topics = topicsToDrop.remove(coordinator.partition().partition());
             if (topics != null) {
-                coordinator.request(new ShareStateRequest.DropTopics(Set.copyOf(topics)), NOBODY);
+                coordinator.request(new ShareStateRequest.DropTopics(Set.copyOf(topics)), IGNORED);
             }
         }
     }
 
-    /** Sends the clients of waiting requests to the next coordinator. */
+    /** Rejects the waiting requests with NOT_COORDINATOR, so that their clients find the next coordinator. */
     @Override
     public Future<?> stop() {
-        Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
-        return silent.andThen(unregistered -> host.close());
+        Future<?> unregistration = consumer == null ? Future.succeededFuture() : consumer.unregister();
+        return unregistration.andThen(unregistered -> host.close());
     }
 }

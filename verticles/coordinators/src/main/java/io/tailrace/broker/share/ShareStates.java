@@ -33,17 +33,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends requests to the coordinators that keep the state of share groups. It reaches those on other nodes with Kafka's own
- * requests. Safe from any thread; futures never fail and complete on the caller's context.
+ * Sends requests to the share coordinators, which store the state of share groups. It reaches those on other nodes with
+ * Kafka's requests. Thread-safe; futures never fail, and complete on the caller's context.
  */
 public final class ShareStates {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShareStates.class);
 
-    /** From 1 on a write and a summary say how many records are done with. */
+    /** The first version of writes and summaries that has the count of completed deliveries. */
     private static final short WITH_DONE_COUNT = 1;
 
-    private static final short ONLY = 0;
+    private static final short FIRST_VERSION = 0;
 
     private final int nodeId;
     private final Bus bus;
@@ -57,7 +57,7 @@ public final class ShareStates {
         this.nodes = nodes;
     }
 
-    /** Asks a coordinator of this node; NOT_COORDINATOR if it is elsewhere. */
+    /** Sends a request to a coordinator of this node. Returns NOT_COORDINATOR if the coordinator is elsewhere. */
     public Future<ShareStateAnswer> askHere(ShareKey key, ShareStateRequest request) {
         return topic().filter(topic -> leader(topic, key) == nodeId)
                 .map(topic -> askHere(topic, key, request))
@@ -73,7 +73,7 @@ public final class ShareStates {
     public Future<ShareStateAnswer> initialise(ShareKey key, int stateEpoch, long startOffset) {
         return at(key, new ShareStateRequest.Initialise(key, stateEpoch, startOffset), leader -> nodes.ask(
                         leader,
-                        ONLY,
+                        FIRST_VERSION,
                         new InitializeShareGroupStateRequestData()
                                 .setGroupId(key.groupId())
                                 .setTopics(List.of(new InitializeShareGroupStateRequestData.InitializeStateData()
@@ -92,11 +92,11 @@ public final class ShareStates {
                 }));
     }
 
-    /** @param leaderEpoch of the leader that takes the partition over */
+    /** @param leaderEpoch the epoch of the leader that takes the partition over */
     public Future<ShareStateAnswer> read(ShareKey key, int leaderEpoch) {
         return at(key, new ShareStateRequest.Read(key, leaderEpoch), leader -> nodes.ask(
                         leader,
-                        ONLY,
+                        FIRST_VERSION,
                         new ReadShareGroupStateRequestData()
                                 .setGroupId(key.groupId())
                                 .setTopics(List.of(new ReadShareGroupStateRequestData.ReadStateData()
@@ -128,7 +128,7 @@ public final class ShareStates {
                 }));
     }
 
-    /** Only the position of a group; the answer has no batches. */
+    /** Reads only the position of a group. The response has no batches. */
     public Future<ShareStateAnswer> summary(ShareKey key) {
         return at(key, new ShareStateRequest.Read(key, ShareStateRequest.ANY_LEADER), leader -> nodes.ask(
                         leader,
@@ -155,8 +155,8 @@ public final class ShareStates {
                 }));
     }
 
-    public Future<ShareStateAnswer> write(ShareKey key, int stateEpoch, int leaderEpoch, SavedShare news) {
-        return at(key, new ShareStateRequest.Write(key, stateEpoch, leaderEpoch, news), leader -> nodes.ask(
+    public Future<ShareStateAnswer> write(ShareKey key, int stateEpoch, int leaderEpoch, SavedShare changes) {
+        return at(key, new ShareStateRequest.Write(key, stateEpoch, leaderEpoch, changes), leader -> nodes.ask(
                         leader,
                         WITH_DONE_COUNT,
                         new WriteShareGroupStateRequestData()
@@ -167,9 +167,9 @@ public final class ShareStates {
                                                 .setPartition(key.partition())
                                                 .setStateEpoch(stateEpoch)
                                                 .setLeaderEpoch(leaderEpoch)
-                                                .setStartOffset(news.startOffset())
-                                                .setDeliveryCompleteCount(news.doneCount())
-                                                .setStateBatches(news.batches().stream()
+                                                .setStartOffset(changes.startOffset())
+                                                .setDeliveryCompleteCount(changes.doneCount())
+                                                .setStateBatches(changes.batches().stream()
                                                         .map(it -> new WriteShareGroupStateRequestData.StateBatch()
                                                                 .setFirstOffset(it.first())
                                                                 .setLastOffset(it.last())
@@ -190,7 +190,7 @@ public final class ShareStates {
     public Future<ShareStateAnswer> delete(ShareKey key) {
         return at(key, new ShareStateRequest.Delete(key), leader -> nodes.ask(
                         leader,
-                        ONLY,
+                        FIRST_VERSION,
                         new DeleteShareGroupStateRequestData()
                                 .setGroupId(key.groupId())
                                 .setTopics(List.of(new DeleteShareGroupStateRequestData.DeleteStateData()
@@ -224,11 +224,11 @@ public final class ShareStates {
         return Future.all(deleted).mapEmpty();
     }
 
-    private interface Elsewhere {
+    private interface RemoteCall {
         Future<ShareStateAnswer> ask(int leader);
     }
 
-    private Future<ShareStateAnswer> at(ShareKey key, ShareStateRequest request, Elsewhere elsewhere) {
+    private Future<ShareStateAnswer> at(ShareKey key, ShareStateRequest request, RemoteCall remoteCall) {
         Optional<TopicImage> topic = topic();
         int leader = topic.map(it -> leader(it, key)).orElse(-1);
         if (topic.isEmpty() || leader < 0) {
@@ -236,7 +236,7 @@ public final class ShareStates {
         }
         return leader == nodeId
                 ? askHere(topic.get(), key, request)
-                : elsewhere.ask(leader).otherwise(lost -> ShareStateAnswer.refused(Errors.COORDINATOR_NOT_AVAILABLE));
+                : remoteCall.ask(leader).otherwise(lost -> ShareStateAnswer.refused(Errors.COORDINATOR_NOT_AVAILABLE));
     }
 
     private static Future<ShareStateAnswer> refused(Errors error) {
@@ -252,8 +252,8 @@ public final class ShareStates {
         return topic.partitions().get(key.home(topic.partitions().size())).leader();
     }
 
-    /** Whether the same request may succeed in a moment. */
-    public static boolean isPassing(Errors error) {
+    /** Returns true if the same request may succeed later. */
+    public static boolean isRetriable(Errors error) {
         return error == Errors.COORDINATOR_NOT_AVAILABLE
                 || error == Errors.COORDINATOR_LOAD_IN_PROGRESS
                 || error == Errors.NOT_COORDINATOR

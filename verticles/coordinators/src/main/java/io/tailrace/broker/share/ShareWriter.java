@@ -14,17 +14,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves the changes of one share-partition, one write at a time; later changes go out with the next one. A failed write is
- * retried, and waiting requests get the error after some seconds.
+ * Saves the changes of one share partition, one write at a time. Later changes go into the next write. A failed write
+ * is retried, and waiting requests get an error after {@link #TIMEOUT_MS}.
  */
 final class ShareWriter {
 
-    private static final long PATIENCE_MS = 10_000;
-    private static final long AGAIN_MS = 100;
+    private static final long TIMEOUT_MS = 10_000;
+    private static final long RETRY_BACKOFF_MS = 100;
 
     private record Waiting(Consumer<Errors> answer, long untilMs) {}
 
-    /** Where changes are written. */
+    /** Writes changes to the share coordinator. */
     @FunctionalInterface
     interface Target {
         Future<ShareStateAnswer> write(int stateEpoch, SavedShare changes);
@@ -42,7 +42,7 @@ final class ShareWriter {
     private Errors ended = Errors.NONE;
 
     /**
-     * @param flush called when waiting requests may have been answered
+     * @param flush sends the replies that have been collected
      * @param onRefused receives the error when no more writes are possible
      * @param onWritten receives the saved state after each write
      */
@@ -55,14 +55,14 @@ final class ShareWriter {
         this.onWritten = onWritten;
     }
 
-    void begin(SharePartition what, int epoch) {
-        state = what;
+    void begin(SharePartition loaded, int epoch) {
+        state = loaded;
         stateEpoch = epoch;
     }
 
     /** Calls back when the changes so far are written. */
     void await(Consumer<Errors> answer) {
-        waiting.add(new Waiting(answer, SteadyClock.nowMs() + PATIENCE_MS));
+        waiting.add(new Waiting(answer, SteadyClock.nowMs() + TIMEOUT_MS));
     }
 
     boolean isIdle() {
@@ -75,35 +75,35 @@ final class ShareWriter {
             return;
         }
         writing = true;
-        List<Waiting> mine = waiting;
+        List<Waiting> covered = waiting;
         waiting = new ArrayList<>();
         SavedShare saved = share.save();
         target.write(stateEpoch, saved).onSuccess(written -> {
             writing = false;
             if (state == null) {
                 // The successor may have loaded the state before this write, and deliver the same records again.
-                mine.forEach(each -> each.answer().accept(ended));
+                covered.forEach(each -> each.answer().accept(ended));
             } else if (written.error() == Errors.NONE) {
-                mine.forEach(each -> each.answer().accept(Errors.NONE));
+                covered.forEach(each -> each.answer().accept(Errors.NONE));
                 onWritten.accept(saved);
                 write();
-            } else if (ShareStates.isPassing(written.error())) {
+            } else if (ShareStates.isRetriable(written.error())) {
                 share.notSaved();
-                keep(mine);
-                vertx.setTimer(AGAIN_MS, rang -> write());
+                keep(covered);
+                vertx.setTimer(RETRY_BACKOFF_MS, timer -> write());
             } else {
-                waiting.addAll(mine);
-                Errors why = written.error();
-                onRefused.accept(why);
-                end(why);
+                waiting.addAll(covered);
+                Errors error = written.error();
+                onRefused.accept(error);
+                end(error);
             }
             flush.run();
         });
     }
 
-    private void keep(List<Waiting> mine) {
+    private void keep(List<Waiting> covered) {
         long nowMs = SteadyClock.nowMs();
-        for (Waiting each : mine) {
+        for (Waiting each : covered) {
             if (nowMs < each.untilMs()) {
                 waiting.add(each);
             } else {
@@ -113,11 +113,11 @@ final class ShareWriter {
     }
 
     /** Stops writing; waiting requests get the error. */
-    void end(Errors why) {
+    void end(Errors error) {
         state = null;
-        ended = why;
-        List<Waiting> mine = waiting;
+        ended = error;
+        List<Waiting> covered = waiting;
         waiting = new ArrayList<>();
-        mine.forEach(each -> each.answer().accept(why));
+        covered.forEach(each -> each.answer().accept(error));
     }
 }

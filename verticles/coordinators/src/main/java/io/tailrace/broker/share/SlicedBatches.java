@@ -15,14 +15,14 @@ import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Unpacks what a read has found. Reads files, so it runs on a worker thread. */
+/** Copies and decodes the result of a read. It reads files, so it runs on a worker thread. */
 final class SlicedBatches {
 
     private static final Logger LOG = LoggerFactory.getLogger(SlicedBatches.class);
 
     private SlicedBatches() {}
 
-    /** A copy of a part of a slice. */
+    /** Returns a copy of a part of a slice. */
     static ByteBuffer bytes(LogSlice slice, int from, int size) {
         ByteBuffer all = ByteBuffer.allocate(size);
         switch (slice) {
@@ -30,7 +30,7 @@ final class SlicedBatches {
                 all.put(0, memory.bytes(), memory.bytes().position() + from, size);
             case LogSlice.OfFile file -> {
                 if (file.file().file().read(all, file.position() + from) != size) {
-                    throw new IllegalStateException("a segment is shorter than its log says");
+                    throw new IllegalStateException("unexpected end of a segment");
                 }
                 all.clear();
             }
@@ -38,7 +38,7 @@ final class SlicedBatches {
         return all;
     }
 
-    /** Copies of all batches. */
+    /** Returns a copy of all batches. */
     static MemoryRecords all(LogRead.Records found) {
         int size = found.slices().stream().mapToInt(LogSlice::sizeBytes).sum();
         ByteBuffer all = ByteBuffer.allocate(size);
@@ -63,7 +63,7 @@ final class SlicedBatches {
         return keys;
     }
 
-    /** Two hashes in one: keys that share it by chance wait for one another, and nothing worse. */
+    /** Combines two 32-bit hashes. A collision is harmless: the two keys only wait for each other. */
     private static long hash(byte[] key) {
         CRC32C other = new CRC32C();
         other.update(key);

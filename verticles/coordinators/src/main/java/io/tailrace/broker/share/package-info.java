@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The hosts of share groups. {@link io.tailrace.broker.share.SharePartitionsVerticle} runs the {@link io.tailrace.cluster.share.SharePartition}s of the
- * partitions that this node leads; {@link io.tailrace.broker.share.ShareStateVerticle} runs the coordinators that keep their state, which {@link
- * io.tailrace.broker.share.ShareStates} asks wherever they are.
+ * Hosts share groups. {@link io.tailrace.broker.share.SharePartitionsVerticle} runs the {@link
+ * io.tailrace.cluster.share.SharePartition}s of the partitions that this node leads. {@link
+ * io.tailrace.broker.share.ShareStateVerticle} runs the coordinators that store their state, and {@link
+ * io.tailrace.broker.share.ShareStates} reaches those on any node.
  */
 @NullMarked
 package io.tailrace.broker.share;

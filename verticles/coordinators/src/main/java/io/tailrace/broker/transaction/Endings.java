@@ -18,20 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes decided transactions: takes them from each coordinator, writes their markers, and reports back. Each transaction is handled once
- * at a time, as a repeated marker could end the same producer's next transaction.
+ * Completes decided transactions: takes them from each coordinator, writes their markers, and reports back. Each
+ * transaction has at most one writer at a time, because a repeated marker could end the same producer's next
+ * transaction.
  */
 final class Endings {
 
     private static final Logger LOG = LoggerFactory.getLogger(Endings.class);
 
-    private static final long AGAIN_MS = 100;
+    private static final long RETRY_BACKOFF_MS = 100;
 
     private final Vertx vertx;
     private final MarkerWriter markers;
     private final MarkerGate gate;
-    private final Map<HostedCoordinator<?, ?, ?>, Set<String>> inHand = new HashMap<>();
-    private final Set<HostedCoordinator<?, ?, ?>> asked = new HashSet<>();
+    private final Map<HostedCoordinator<?, ?, ?>, Set<String>> inProgress = new HashMap<>();
+    private final Set<HostedCoordinator<?, ?, ?>> polling = new HashSet<>();
 
     Endings(Vertx vertx, MarkerWriter markers, MarkerGate gate) {
         this.gate = gate;
@@ -39,30 +40,30 @@ final class Endings {
         this.markers = markers;
     }
 
-    /** Works for a coordinator until it is active no more. */
+    /** Completes a coordinator's transactions for as long as it is active. */
     void serve(HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator) {
-        if (!coordinator.isActive() || !asked.add(coordinator)) {
+        if (!coordinator.isActive() || !polling.add(coordinator)) {
             return;
         }
         coordinator.request(
-                new TakeEnding(inHand.getOrDefault(coordinator, Set.of())),
-                new HostedCoordinator.Asker<>(
+                new TakeEnding(inProgress.getOrDefault(coordinator, Set.of())),
+                new HostedCoordinator.Callbacks<>(
                         answer -> {
-                            asked.remove(coordinator);
+                            polling.remove(coordinator);
                             ((TransactionAnswer.Ending) answer).transactions().forEach(it -> end(coordinator, it));
                             serve(coordinator);
                         },
                         error -> {
-                            asked.remove(coordinator);
-                            // If it loads, it is served when that is done.
-                            vertx.setTimer(AGAIN_MS, again -> serve(coordinator));
+                            polling.remove(coordinator);
+                            // A loading coordinator is served again when it becomes active.
+                            vertx.setTimer(RETRY_BACKOFF_MS, again -> serve(coordinator));
                         }));
     }
 
     private void end(
             HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, Transaction transaction) {
         int epoch = coordinator.leaderEpoch();
-        inHand.computeIfAbsent(coordinator, first -> new HashSet<>()).add(transaction.transactionalId());
+        inProgress.computeIfAbsent(coordinator, first -> new HashSet<>()).add(transaction.transactionalId());
         gate.pass(() -> markers.write(transaction, epoch, () -> coordinator.leaderEpoch() == epoch))
                 .onSuccess(written -> {
                     if (written) {
@@ -78,12 +79,12 @@ final class Endings {
         Told told = new Told(transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
         coordinator.request(
                 told,
-                new HostedCoordinator.Asker<>(
+                new HostedCoordinator.Callbacks<>(
                         answer -> {
                             Errors error = ((TransactionAnswer.Done) answer).error();
                             if (error != Errors.NONE) {
                                 LOG.warn(
-                                        "the end of a transaction is of no interest any more: {}: {}",
+                                        "the coordinator rejected the completion of a transaction: {}: {}",
                                         transaction,
                                         error);
                             }
@@ -91,18 +92,18 @@ final class Endings {
                         },
                         error -> {
                             if (coordinator.isActive()) {
-                                vertx.setTimer(AGAIN_MS, again -> report(coordinator, transaction));
+                                vertx.setTimer(RETRY_BACKOFF_MS, again -> report(coordinator, transaction));
                             } else {
-                                // The next coordinator hands it out again, even if that is this node.
+                                // The next coordinator completes it again, even if that is this node.
                                 drop(coordinator, transaction);
                             }
                         }));
     }
 
     private void drop(HostedCoordinator<?, ?, ?> coordinator, Transaction transaction) {
-        Set<String> mine = inHand.get(coordinator);
-        if (mine != null && mine.remove(transaction.transactionalId()) && mine.isEmpty()) {
-            inHand.remove(coordinator);
+        Set<String> ids = inProgress.get(coordinator);
+        if (ids != null && ids.remove(transaction.transactionalId()) && ids.isEmpty()) {
+            inProgress.remove(coordinator);
         }
     }
 }

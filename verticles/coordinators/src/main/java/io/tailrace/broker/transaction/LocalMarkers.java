@@ -22,8 +22,9 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Writes the markers of ended transactions to partitions that this node leads. What a transaction did to committed offsets ends with the coordinator of the
- * groups, through which {@code __consumer_offsets} is written. Safe from any thread; answers come on the context that asked.
+ * Writes transaction markers to partitions that this node leads. Markers for {@code __consumer_offsets} go through the
+ * group coordinator, which applies or drops the transaction's offsets. Thread-safe; futures complete on the caller's
+ * context.
  */
 public final class LocalMarkers {
 
@@ -82,7 +83,7 @@ public final class LocalMarkers {
                 marker.producerId(), marker.producerEpoch(), marker.coordinatorEpoch(), marker.committed());
     }
 
-    /** The log writes offset and leader epoch into the batch that it gets. */
+    /** Copies the batch, because the log writes the offset and leader epoch into it. */
     private static ByteBuffer copy(ByteBuffer batch) {
         return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }

@@ -14,26 +14,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the markers of this node's transactions for a moment, so that a backup can see each transaction with all of its markers or with
- * none. Producers still get their responses to EndTxn. Safe from any thread.
+ * Delays the markers of this node's transactions briefly, so that a backup sees each transaction with all of its
+ * markers or with none. Producers still get their responses to EndTxn. Thread-safe.
  */
 public final class MarkerGate {
 
     /** A hold ends by itself after this time. */
     private static final long MAX_HOLD_MS = 2_000;
 
-    /** Markers that take longer are stuck: a hold would only stop the other transactions too. */
+    /** Markers that take longer are stuck, and a hold would only stop the other transactions too. */
     private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(1);
 
     private record Hold(long id, long timerId, Promise<Void> quiet, List<Runnable> waiting) {}
 
-    /** One transaction with markers under way; compared by identity. */
+    /** One transaction with markers in flight; compared by identity. */
     private static final class Writing {
         final long sinceNs = System.nanoTime();
     }
 
     private final Vertx vertx;
-    private final Set<Writing> underWay = new LinkedHashSet<>();
+    private final Set<Writing> inFlight = new LinkedHashSet<>();
     private @Nullable Hold hold;
 
     public MarkerGate(Vertx vertx) {
@@ -60,7 +60,7 @@ public final class MarkerGate {
 
     private synchronized Writing begin() {
         Writing writing = new Writing();
-        underWay.add(writing);
+        inFlight.add(writing);
         return writing;
     }
 
@@ -69,23 +69,23 @@ public final class MarkerGate {
     }
 
     private synchronized void end(Writing writing) {
-        underWay.remove(writing);
-        if (hold != null && underWay.isEmpty()) {
+        inFlight.remove(writing);
+        if (hold != null && inFlight.isEmpty()) {
             hold.quiet().tryComplete();
         }
     }
 
-    /** Ends any earlier hold and begins this one. Completes, on any thread, when no markers are under way. */
+    /** Ends any earlier hold and begins this one. Completes, on any thread, when no markers are in flight. */
     public synchronized Future<Void> hold(long id) {
         if (hold != null) {
             release(hold.id());
         }
-        if (!underWay.isEmpty() && System.nanoTime() - underWay.iterator().next().sinceNs > STUCK_NS) {
+        if (!inFlight.isEmpty() && System.nanoTime() - inFlight.iterator().next().sinceNs > STUCK_NS) {
             return Future.failedFuture("a transaction cannot write its markers");
         }
         Promise<Void> quiet = Promise.promise();
         hold = new Hold(id, vertx.setTimer(MAX_HOLD_MS, late -> release(id)), quiet, new ArrayList<>());
-        if (underWay.isEmpty()) {
+        if (inFlight.isEmpty()) {
             quiet.complete();
         }
         return quiet.future();

@@ -35,10 +35,10 @@ import org.apache.kafka.common.protocol.Errors;
  */
 record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers here, NodeApis nodes) {
 
-    /** The first version that says whether the marker has an epoch of its own. */
+    /** The first version of WriteTxnMarkers that has the transaction version. */
     private static final short VERSION = 2;
 
-    /** What Kafka calls the protocol in which each transaction has an epoch of its own. */
+    /** The transaction version in which each transaction has its own epoch (KIP-890). */
     private static final byte OWN_EPOCH = 2;
 
     private static final Backoff BACKOFF = Backoff.fixed(50);
@@ -46,40 +46,40 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
     /**
      * Writes the markers.
      *
-     * @param coordinatorEpoch shuts out what a coordinator of the past may still send
-     * @param wanted whether to go on; asked between attempts
-     * @return whether all partitions know; never fails
+     * @param coordinatorEpoch fences the markers of earlier coordinators
+     * @param shouldRetry checked between attempts; false stops the retries
+     * @return true if all partitions have the marker; never fails
      */
-    Future<Boolean> write(Transaction ending, int coordinatorEpoch, BooleanSupplier wanted) {
+    Future<Boolean> write(Transaction ending, int coordinatorEpoch, BooleanSupplier shouldRetry) {
         Work work = new Work(ending, coordinatorEpoch, new HashSet<>(ending.partitions()));
         return Retry.until(
                 vertx,
                 Deadline.NEVER,
                 BACKOFF,
-                done -> !done.result() && wanted.getAsBoolean(),
+                done -> !done.result() && shouldRetry.getAsBoolean(),
                 retries -> attempt(work));
     }
 
-    private record Work(Transaction ending, int coordinatorEpoch, Set<TopicPartition> unaware) {}
+    private record Work(Transaction ending, int coordinatorEpoch, Set<TopicPartition> remaining) {}
 
     private Future<Boolean> attempt(Work work) {
         ClusterImage image = metadata.image();
         Map<Integer, List<TopicPartition>> byLeader = new TreeMap<>();
-        work.unaware().removeIf(partition -> {
+        work.remaining().removeIf(partition -> {
             Optional<PartitionImage> known = image.partition(partition.topic(), partition.partition());
             known.filter(it -> it.leader() >= 0)
                     .ifPresent(led -> byLeader.computeIfAbsent(led.leader(), first -> new ArrayList<>())
                             .add(partition));
-            return known.isEmpty(); // with a topic all that was written to it is gone
+            return known.isEmpty(); // a deleted topic needs no marker
         });
         List<Future<?>> writes = new ArrayList<>();
-        byLeader.forEach((leader, partitions) ->
-                writes.add(leader == nodeId ? tellHere(work, partitions) : tellThere(leader, work, partitions)));
+        byLeader.forEach((leader, partitions) -> writes.add(
+                leader == nodeId ? writeLocally(work, partitions) : writeRemotely(leader, work, partitions)));
         return Future.join(writes)
-                .transform(any -> Future.succeededFuture(work.unaware().isEmpty()));
+                .transform(any -> Future.succeededFuture(work.remaining().isEmpty()));
     }
 
-    private Future<?> tellHere(Work work, List<TopicPartition> partitions) {
+    private Future<?> writeLocally(Work work, List<TopicPartition> partitions) {
         Transaction ending = work.ending();
         Batch.Marker marker = new Batch.Marker(
                 ending.producerId(),
@@ -90,14 +90,14 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
         List<LocalMarkers.Recipient> recipients = new ArrayList<>(partitions.size());
         for (TopicPartition partition : partitions) {
             recipients.add(new LocalMarkers.Recipient(
-                    partition.topic(), partition.partition(), error -> take(work, partition, error)));
+                    partition.topic(), partition.partition(), error -> onResult(work, partition, error)));
         }
         return here.write(marker, transactionVersion(ending), recipients);
     }
 
-    private Future<?> tellThere(int leader, Work work, List<TopicPartition> partitions) {
+    private Future<?> writeRemotely(int leader, Work work, List<TopicPartition> partitions) {
         return nodes.ask(leader, VERSION, request(work, partitions))
-                .onSuccess(answer -> take(work, (WriteTxnMarkersResponseData) answer));
+                .onSuccess(answer -> onResult(work, (WriteTxnMarkersResponseData) answer));
     }
 
     private static byte transactionVersion(Transaction ending) {
@@ -124,24 +124,27 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
                         .setTopics(List.copyOf(topics.values()))));
     }
 
-    private static void take(Work work, WriteTxnMarkersResponseData answer) {
+    private static void onResult(Work work, WriteTxnMarkersResponseData answer) {
         for (WritableTxnMarkerResult marker : answer.markers()) {
             marker.topics().forEach(topic -> topic.partitions()
-                    .forEach(partition -> take(
+                    .forEach(partition -> onResult(
                             work,
                             new TopicPartition(topic.name(), partition.partitionIndex()),
                             Errors.forCode(partition.errorCode()))));
         }
     }
 
-    private static void take(Work work, TopicPartition partition, Errors error) {
-        if (knows(error)) {
-            work.unaware().remove(partition);
+    private static void onResult(Work work, TopicPartition partition, Errors error) {
+        if (isDone(error)) {
+            work.remaining().remove(partition);
         }
     }
 
-    /** A partition that has seen a later epoch of the producer has nothing open of this one. */
-    private static boolean knows(Errors error) {
+    /**
+     * Returns true if the partition needs no further attempt. A later producer epoch implies that the transaction has
+     * ended.
+     */
+    private static boolean isDone(Errors error) {
         return error == Errors.NONE || error == Errors.INVALID_PRODUCER_EPOCH;
     }
 }

@@ -16,12 +16,13 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The transaction coordinators of this node: the partitions of {@code __transaction_state} that it leads. Each works on the thread of the log shard that its
- * partition belongs to, since most of what it does is to write there: a transaction costs a dozen fewer messages between threads.
+ * Runs the transaction coordinators of this node: one for each partition of {@code __transaction_state} that it leads.
+ * Each runs on the thread of its partition's log shard, because it mostly writes there. That saves about a dozen
+ * messages between threads for each transaction.
  */
 public final class TransactionCoordinatorVerticle extends VerticleBase {
 
-    /** What it needs from the node around it. */
+    /** The verticle's dependencies. */
     public record Ports(
             Bus bus,
             MetadataView metadata,
@@ -33,7 +34,7 @@ public final class TransactionCoordinatorVerticle extends VerticleBase {
 
     private final List<TransactionShard> shards = new ArrayList<>();
 
-    /** @param logShards the contexts of the log shards, in their order */
+    /** @param logShards the contexts of the log shards, in shard order */
     public TransactionCoordinatorVerticle(Ports ports, List<Context> logShards, MarkerGate markers) {
         for (Context logShard : logShards) {
             shards.add(new TransactionShard(shards.size(), logShard, ports, markers));

@@ -29,13 +29,13 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Sends requests from the handlers to the transaction coordinators. Safe from any thread; futures never fail and complete on the
- * caller's context.
+ * Sends requests from the handlers to the transaction coordinators. Thread-safe; futures never fail, and complete on
+ * the caller's context.
  */
 public final class TransactionCoordinators {
 
-    /** The first version of AddPartitionsToTxn for nodes (KIP-890). */
-    private static final short FIRST_OF_NODES = 4;
+    /** The first version of AddPartitionsToTxn that nodes send to each other (KIP-890). */
+    private static final short INTER_BROKER_VERSION = 4;
 
     private static final Future<TransactionReply> NOT_HERE =
             Future.succeededFuture(new TransactionReply.Refused(Errors.NOT_COORDINATOR));
@@ -52,7 +52,7 @@ public final class TransactionCoordinators {
         this.nodes = nodes;
     }
 
-    /** Asks the coordinator of a transactional id, if it is on this node. An empty id has no coordinator. */
+    /** Sends a request to the coordinator of a transactional id, if that is on this node. An empty id is invalid. */
     public Future<TransactionReply> ask(String transactionalId, TransactionRequest request) {
         if (transactionalId.isEmpty()) {
             return Future.succeededFuture(new TransactionReply.Refused(Errors.INVALID_REQUEST));
@@ -62,7 +62,7 @@ public final class TransactionCoordinators {
                 .orElse(NOT_HERE);
     }
 
-    /** Asks every coordinator of this node; the replies are in order of partitions. */
+    /** Sends a request to every coordinator of this node, and returns the replies in partition order. */
     public Future<List<TransactionReply>> askAll(TransactionRequest request) {
         List<Future<TransactionReply>> replies = new ArrayList<>();
         topic().ifPresent(topic -> topic.partitions().stream()
@@ -71,15 +71,15 @@ public final class TransactionCoordinators {
         return Future.all(replies).map(all -> all.list());
     }
 
-    /** Whether partitions belong to the ongoing transaction of a producer; asks the coordinator wherever it is. */
+    /** Checks that partitions belong to a producer's ongoing transaction. The coordinator may be on any node. */
     public Future<Errors> verify(
             String transactionalId, long producerId, short producerEpoch, Set<TopicPartition> partitions) {
         return ask(transactionalId, producerId, producerEpoch, partitions, true);
     }
 
     /**
-     * Has partitions join the transaction of a producer, which begins with the first of them; for transactions with epochs of their own. Asks the coordinator
-     * wherever it is.
+     * Adds partitions to a producer's transaction, and begins it if necessary (KIP-890). The coordinator may be on any
+     * node.
      */
     public Future<Errors> add(
             String transactionalId, long producerId, short producerEpoch, Set<TopicPartition> partitions) {
@@ -94,7 +94,8 @@ public final class TransactionCoordinators {
             boolean verifyOnly) {
         Optional<TopicImage> topic = topic();
         if (topic.isEmpty()) {
-            return Future.succeededFuture(Errors.COORDINATOR_NOT_AVAILABLE); // this node has not heard of the topic yet
+            return Future.succeededFuture(
+                    Errors.COORDINATOR_NOT_AVAILABLE); // this node's image does not have the topic yet
         }
         int leader = leader(topic.get(), transactionalId);
         if (leader == nodeId) {
@@ -122,11 +123,11 @@ public final class TransactionCoordinators {
                 .setTopics(topics(partitions));
         return nodes.ask(
                         leader,
-                        FIRST_OF_NODES,
+                        INTER_BROKER_VERSION,
                         new AddPartitionsToTxnRequestData()
                                 .setTransactions(new AddPartitionsToTxnTransactionCollection(
                                         List.of(transaction).iterator())))
-                .map(answer -> worst((AddPartitionsToTxnResponseData) answer))
+                .map(answer -> firstError((AddPartitionsToTxnResponseData) answer))
                 .otherwise(Errors.COORDINATOR_NOT_AVAILABLE);
     }
 
@@ -139,8 +140,8 @@ public final class TransactionCoordinators {
         return new AddPartitionsToTxnTopicCollection(byName.values().iterator());
     }
 
-    /** One that is not verified speaks for all: they are of one batch of work. */
-    private static Errors worst(AddPartitionsToTxnResponseData answer) {
+    /** Returns the first error. It applies to all partitions, because they belong to one produce request. */
+    private static Errors firstError(AddPartitionsToTxnResponseData answer) {
         if (answer.errorCode() != Errors.NONE.code()) {
             return Errors.forCode(answer.errorCode());
         }

@@ -33,7 +33,7 @@ final class TransactionShard {
     private final CoordinatorHost<TransactionRequest, TransactionAnswer, Decided> host;
     private @Nullable MessageConsumer<Call<TransactionCall>> consumer;
 
-    /** @param context of the log shard */
+    /** @param context the log shard's context */
     TransactionShard(int shard, Context context, TransactionCoordinatorVerticle.Ports ports, MarkerGate gate) {
         this.shard = shard;
         this.context = context;
@@ -57,10 +57,10 @@ final class TransactionShard {
 
     Future<?> start() {
         return onShard(() -> {
-            MessageConsumer<Call<TransactionCall>> made = ports.bus().serveTransactions(shard, this::take);
-            consumer = made;
+            MessageConsumer<Call<TransactionCall>> created = ports.bus().serveTransactions(shard, this::take);
+            consumer = created;
             host.start(image -> {});
-            return made.completion();
+            return created.completion();
         });
     }
 
@@ -68,15 +68,15 @@ final class TransactionShard {
         host.request(
                 call.request().partition(),
                 call.request().request(),
-                new HostedCoordinator.Asker<>(
+                new HostedCoordinator.Callbacks<>(
                         answer -> replies.reply(call, new TransactionReply.Answered(answer)),
                         error -> replies.reply(call, new TransactionReply.Refused(error))));
     }
 
     Future<?> stop() {
         return onShard(() -> {
-            Future<?> silent = consumer == null ? Future.succeededFuture() : consumer.unregister();
-            return silent.andThen(unregistered -> host.close());
+            Future<?> unregistration = consumer == null ? Future.succeededFuture() : consumer.unregister();
+            return unregistration.andThen(unregistered -> host.close());
         });
     }
 

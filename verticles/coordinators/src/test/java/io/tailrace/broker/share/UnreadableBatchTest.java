@@ -33,12 +33,12 @@ final class UnreadableBatchTest {
 
     @Test
     void itsDeadLettersOnlyNameTheOrigin() {
-        DeadLetterRecords.Letters made = letters.letters(read(batch()), List.of(new GivenUp(1, 7, 5)), 100);
+        DeadLetterRecords.Letters created = letters.letters(read(batch()), List.of(new GivenUp(1, 7, 5)), 100);
 
-        assertThat(made.upTo()).isEqualTo(2);
-        assertThat(made.records()).allMatch(letter -> letter.value() == null);
+        assertThat(created.upTo()).isEqualTo(2);
+        assertThat(created.records()).allMatch(letter -> letter.value() == null);
         ByteBuffer written = MemoryRecords.withRecords(
-                        Compression.NONE, made.records().toArray(SimpleRecord[]::new))
+                        Compression.NONE, created.records().toArray(SimpleRecord[]::new))
                 .buffer();
         assertThat(letters.offsetsIn(read(written))).containsOnly("1", "2");
     }

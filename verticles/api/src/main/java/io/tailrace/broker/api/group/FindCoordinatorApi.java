@@ -7,12 +7,15 @@ import io.tailrace.broker.group.GroupCoordinators;
 import io.tailrace.broker.request.Authorizer;
 import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.cluster.share.ShareKey;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -98,21 +101,13 @@ public record FindCoordinatorApi(
         if (found.errorCode() != Errors.NONE.code() || !groups.isHere(found.nodeId())) {
             return Future.succeededFuture(found);
         }
-        Promise<Coordinator> done = Promise.promise();
-        awaitLoaded(context, group, System.currentTimeMillis() + LOADING_MS, () -> done.complete(found));
-        return done.future();
-    }
-
-    private void awaitLoaded(RequestContext context, String group, long deadlineMs, Runnable then) {
-        groups.isLoading(group).onSuccess(loading -> {
-            if (loading && System.currentTimeMillis() < deadlineMs) {
-                context.context()
-                        .owner()
-                        .setTimer(POLL_INTERVAL_MS, again -> awaitLoaded(context, group, deadlineMs, then));
-            } else {
-                then.run();
-            }
-        });
+        return Retry.until(
+                        context.context().owner(),
+                        Deadline.after(LOADING_MS),
+                        Backoff.fixed(POLL_INTERVAL_MS),
+                        AsyncResult::result,
+                        retries -> groups.isLoading(group))
+                .map(found);
     }
 
     private Errors refusal(RequestContext context, byte keyType, String key) {

@@ -2,11 +2,13 @@
 package io.tailrace.broker.api.share;
 
 import io.tailrace.broker.share.ShareStates;
+import io.tailrace.broker.time.Backoff;
+import io.tailrace.broker.time.Deadline;
+import io.tailrace.broker.time.Retry;
 import io.tailrace.cluster.share.SavedShare;
 import io.tailrace.cluster.share.ShareKey;
 import io.tailrace.cluster.share.ShareStateAnswer;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -20,12 +22,11 @@ public record SharePreparation(Vertx vertx, ShareStates states) {
     /** Shorter than the request timeout of clients. */
     private static final long RETRY_TIMEOUT_MS = 10_000;
 
-    private static final long RETRY_BACKOFF_MS = 50;
+    private static final Backoff BACKOFF = Backoff.fixed(50);
 
     /** Sets the start offset. If {@code start} is undecided, existing state is kept. The future never fails. */
     Future<Errors> initialise(ShareKey key, int stateEpoch, long start) {
-        return retryUntil(
-                () -> states.initialise(key, stateEpoch, start), System.currentTimeMillis() + RETRY_TIMEOUT_MS);
+        return withRetries(() -> states.initialise(key, stateEpoch, start));
     }
 
     /** Resets the group's start offset, and discards existing state even if {@code start} is undecided. */
@@ -33,19 +34,17 @@ public record SharePreparation(Vertx vertx, ShareStates states) {
         if (start != SavedShare.UNDECIDED) {
             return initialise(key, stateEpoch, start);
         }
-        return retryUntil(() -> states.delete(key), System.currentTimeMillis() + RETRY_TIMEOUT_MS)
+        return withRetries(() -> states.delete(key))
                 .compose(error ->
                         error == Errors.NONE ? initialise(key, stateEpoch, start) : Future.succeededFuture(error));
     }
 
-    private Future<Errors> retryUntil(Supplier<Future<ShareStateAnswer>> ask, long untilMs) {
-        return ask.get().compose(answer -> {
-            if (!ShareStates.isPassing(answer.error()) || System.currentTimeMillis() >= untilMs) {
-                return Future.succeededFuture(answer.error());
-            }
-            Promise<Errors> later = Promise.promise();
-            vertx.setTimer(RETRY_BACKOFF_MS, rang -> retryUntil(ask, untilMs).onComplete(later));
-            return later.future();
-        });
+    private Future<Errors> withRetries(Supplier<Future<ShareStateAnswer>> request) {
+        return Retry.until(
+                vertx,
+                Deadline.after(RETRY_TIMEOUT_MS),
+                BACKOFF,
+                error -> error.succeeded() && ShareStates.isRetriable(error.result()),
+                retries -> request.get().map(ShareStateAnswer::error));
     }
 }

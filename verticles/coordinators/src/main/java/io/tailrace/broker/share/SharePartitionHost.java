@@ -31,29 +31,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link SharePartition} of one group and one partition that this node leads. It reads the log, saves changes and
- * supplies the time.
+ * Runs the {@link SharePartition} of one group and one partition that this node leads. It reads the log, saves changes
+ * and supplies the time.
  *
- * <p>One read and one write at a time, on the context of its verticle. Once it has {@linkplain #failure failed} it stays
- * unusable, and the next request creates a new one.
+ * <p>It has at most one read and one write in flight, and is confined to the context of its verticle. After a
+ * {@linkplain #failure failure} it stays unusable, and the next request creates a new instance.
  */
-final class LedShare {
+final class SharePartitionHost {
 
-    private static final Logger LOG = LoggerFactory.getLogger(LedShare.class);
+    private static final Logger LOG = LoggerFactory.getLogger(SharePartitionHost.class);
 
-    /** Most bytes of one read. */
+    /** The maximum size of one read. */
     private static final int READ_BYTES = 1 << 20;
 
-    /** How long the log is watched for new records; after that only while a fetch waits. */
+    /** How long one read waits for new records. It is repeated only while a fetch waits. */
     private static final long WATCH_MS = 30_000;
 
-    private static final long AGAIN_MS = 100;
+    private static final long RETRY_BACKOFF_MS = 100;
 
-    private final ShareSurroundings around;
+    private final ShareServices services;
     private final ShareKey key;
     private final PartitionKey partition;
     private final int leaderEpoch;
-    private final Consumer<LedShare> onFailure;
+    private final Consumer<SharePartitionHost> onFailure;
 
     private final Set<ShareFetcher> waiting = new LinkedHashSet<>();
     private final Set<String> members = new HashSet<>();
@@ -63,7 +63,7 @@ final class LedShare {
     private boolean reading;
     private @Nullable DeadLetters deadLetters;
 
-    /** Up to where the log was seen to have nothing; whatever comes back before it may be handed out. */
+    /** The end of the log when a read last found nothing. Released records below it can be acquired again. */
     private long seenTo = Long.MAX_VALUE;
 
     private @Nullable ReadGate watching;
@@ -71,21 +71,21 @@ final class LedShare {
     private long expiryAtMs = Long.MAX_VALUE;
 
     /** @param onFailure called once */
-    LedShare(
-            ShareSurroundings around,
+    SharePartitionHost(
+            ShareServices services,
             ShareKey key,
             PartitionKey partition,
             int leaderEpoch,
-            Consumer<LedShare> onFailure) {
-        this.around = around;
+            Consumer<SharePartitionHost> onFailure) {
+        this.services = services;
         this.key = key;
         this.partition = partition;
         this.leaderEpoch = leaderEpoch;
         this.onFailure = onFailure;
         this.writer = new ShareWriter(
-                around.vertx(),
-                (stateEpoch, changes) -> around.states().write(key, stateEpoch, leaderEpoch, changes),
-                around.flush(),
+                services.vertx(),
+                (stateEpoch, changes) -> services.states().write(key, stateEpoch, leaderEpoch, changes),
+                services.flush(),
                 this::fail,
                 this::written);
     }
@@ -102,23 +102,23 @@ final class LedShare {
         return leaderEpoch;
     }
 
-    /** Why no more records are delivered here; NONE while it works. */
+    /** Returns the error that has ended deliveries here, or NONE. */
     Errors failure() {
         return failure;
     }
 
     ShareLimits limits() {
-        return around.limits(key.groupId());
+        return services.limits(key.groupId());
     }
 
-    /** Reads where the group is, or decides where it begins. */
+    /** Loads the group's state, or chooses its start offset. */
     void load() {
-        around.states().read(key, leaderEpoch).onSuccess(read -> {
+        services.states().read(key, leaderEpoch).onSuccess(read -> {
             if (failure != Errors.NONE) {
                 return;
             }
-            if (ShareStates.isPassing(read.error())) {
-                again(this::load);
+            if (ShareStates.isRetriable(read.error())) {
+                retryLater(this::load);
             } else if (read.error() != Errors.NONE) {
                 fail(read.error());
             } else if (read.saved().startOffset() == SavedShare.UNDECIDED) {
@@ -129,58 +129,58 @@ final class LedShare {
         });
     }
 
-    /** A group's start is decided once and saved before any member reads, so the next leader does not decide again. */
+    /** Chooses the start offset and saves it before any member reads, so the next leader does not choose again. */
     private void begin(int stateEpoch) {
-        around.beginning(partition, key.groupId(), leaderEpoch).onComplete(found -> {
+        services.beginning(partition, key.groupId(), leaderEpoch).onComplete(found -> {
             if (failure != Errors.NONE) {
                 return;
             }
             if (found.failed()) {
-                again(this::load);
+                retryLater(this::load);
                 return;
             }
             SavedShare first = SavedShare.startingAt(found.result());
-            around.states().write(key, stateEpoch, leaderEpoch, first).onSuccess(written -> {
+            services.states().write(key, stateEpoch, leaderEpoch, first).onSuccess(written -> {
                 if (failure == Errors.NONE) {
                     if (written.error() == Errors.NONE) {
                         serve(stateEpoch, first);
                     } else {
-                        again(this::load);
+                        retryLater(this::load);
                     }
                 }
             });
         });
     }
 
-    private void again(Runnable what) {
-        around.vertx().setTimer(AGAIN_MS, rang -> {
+    private void retryLater(Runnable action) {
+        services.vertx().setTimer(RETRY_BACKOFF_MS, timer -> {
             if (failure == Errors.NONE) {
-                what.run();
+                action.run();
             }
         });
     }
 
     private void serve(int stateEpoch, SavedShare saved) {
-        SharePartition loaded = new SharePartition(saved, around.isByKey(key.groupId()));
+        SharePartition loaded = new SharePartition(saved, services.isByKey(key.groupId()));
         state = loaded;
         writer.begin(loaded, stateEpoch);
         DeadLetters letters =
-                new DeadLetters(around, key, new LeaderClaim(partition, leaderEpoch), loaded, this::changed);
+                new DeadLetters(services, key, new LeaderClaim(partition, leaderEpoch), loaded, this::changed);
         deadLetters = letters;
         letters.takeOver(saved);
         wakeWaiting();
     }
 
-    /** Whether the group has chosen another order since this was loaded. */
+    /** Returns true if the group has switched its order by key on or off since the state was loaded. */
     boolean isOutdated() {
         SharePartition share = state;
-        return share != null && share.isByKey() != around.isByKey(key.groupId());
+        return share != null && share.isByKey() != services.isByKey(key.groupId());
     }
 
     private void written(SavedShare saved) {
         SharePartition share = state;
         if (share != null && share.saved()) {
-            wakeIfWorthIt();
+            wakeIfReady();
         }
         DeadLetters letters = deadLetters;
         if (letters != null) {
@@ -203,9 +203,9 @@ final class LedShare {
         List.copyOf(waiting).forEach(ShareFetcher::wake);
     }
 
-    // Handing out.
+    // Fetches
 
-    /** Where to look for more records; empty while none could be delivered. */
+    /** Returns the read for the next records, or empty while none could be delivered. */
     Optional<Read.Part> ahead(int maxBytes) {
         SharePartition share = state;
         return share == null || failure != Errors.NONE || share.nextOffset() == Long.MAX_VALUE
@@ -213,13 +213,13 @@ final class LedShare {
                 : Optional.of(new Read.Part(partition, share.nextOffset(), maxBytes, leaderEpoch, -1));
     }
 
-    /** Whether it is worth asking for records now. After a no, the waiting fetch is woken when that changes. */
+    /** Returns true if a read may yield records now. Otherwise, waiting fetches are woken when that changes. */
     boolean mayHandOut() {
         SharePartition share = state;
         return share != null && !reading && share.room(1, limits()) > 0 && share.nextOffset() < seenTo;
     }
 
-    /** Reads the log and hands records out; the fetcher hears of it in any case. */
+    /** Reads the log and acquires records for the fetcher, which is called back in every case. */
     void handOut(ShareFetcher to, int index, int maxRecords, int maxBytes) {
         SharePartition share = state;
         if (share == null) {
@@ -229,12 +229,12 @@ final class LedShare {
         reading = true;
         long from = share.nextOffset();
         Read read = new Read(
-                around.isolation(key.groupId()),
+                services.isolation(key.groupId()),
                 0,
                 new ReadGate(0),
                 new ByteBudget(Math.min(maxBytes, READ_BYTES)),
                 List.of(new Read.Part(partition, from, Math.min(maxBytes, READ_BYTES), leaderEpoch, -1)));
-        around.bus().ask(around.bus().shardOf(partition), read).onComplete(reply -> {
+        services.bus().ask(services.bus().shardOf(partition), read).onComplete(reply -> {
             if (reply.failed()) {
                 reading = false;
                 fail(BusException.errorOf(reply.cause()));
@@ -254,7 +254,7 @@ final class LedShare {
             result.records().release();
             reading = false;
             if (failure == Errors.NONE && !to.isEnded()) {
-                onNothing(share, from, result);
+                onEmptyRead(share, from, result);
             }
             changed();
             to.passed();
@@ -262,7 +262,7 @@ final class LedShare {
         }
         long last = share.offsetOfNext(share.room(maxRecords, limits()));
         long keysFrom = share.keysKnownTo();
-        around.context()
+        services.context()
                 .executeBlocking(() -> BatchFinder.find(result, last, keysFrom), false)
                 .onComplete(found -> {
                     reading = false;
@@ -276,12 +276,12 @@ final class LedShare {
                         fail(Errors.KAFKA_STORAGE_ERROR);
                         to.passed();
                     } else {
-                        give(share, from, result, found.result(), to, index, maxRecords);
+                        acquire(share, from, result, found.result(), to, index, maxRecords);
                     }
                 });
     }
 
-    private void give(
+    private void acquire(
             SharePartition share,
             long from,
             Read.Result result,
@@ -302,7 +302,7 @@ final class LedShare {
         if (acquired.isEmpty()) {
             result.records().release();
             changed();
-            // There were only markers, say: what comes behind them is to be looked at.
+            // The batches had nothing to deliver, such as only markers. Continue after them.
             if (share.nextOffset() > from && failure == Errors.NONE && !to.isEnded() && mayHandOut()) {
                 handOut(to, index, maxRecords, READ_BYTES);
             } else {
@@ -323,13 +323,13 @@ final class LedShare {
         to.got(new Handout(index, Errors.NONE, result.records(), fromByte, toByte, acquired));
     }
 
-    private void onNothing(SharePartition share, long from, Read.Result result) {
+    private void onEmptyRead(SharePartition share, long from, Read.Result result) {
         switch (result.error()) {
             case NONE -> {
-                long end = around.isolation(key.groupId()) == Isolation.READ_COMMITTED
+                long end = services.isolation(key.groupId()) == Isolation.READ_COMMITTED
                         ? result.lastStableOffset()
                         : result.highWatermark();
-                // Compaction has taken what was there.
+                // Compaction has removed the records.
                 share.nothingBetween(from, end - 1);
                 seenTo = Math.max(from, end);
                 watch();
@@ -338,13 +338,13 @@ final class LedShare {
                 if (share.nextOffset() <= from) {
                     // The log was truncated and will grow again.
                     seenTo = from;
-                    again(this::lookAgain);
+                    retryLater(this::lookAgain);
                 }
             }
             case UNKNOWN_LEADER_EPOCH -> {
-                // This node's log has yet to hear that it leads.
+                // The log shard has not applied this leader epoch yet.
                 seenTo = from;
-                again(this::lookAgain);
+                retryLater(this::lookAgain);
             }
             default -> fail(result.error());
         }
@@ -355,7 +355,7 @@ final class LedShare {
         wakeWaiting();
     }
 
-    /** Waits for records behind those that were seen. */
+    /** Waits for records at or after {@link #seenTo}. */
     private void watch() {
         if (watching != null) {
             return;
@@ -363,12 +363,12 @@ final class LedShare {
         ReadGate gate = new ReadGate(1);
         watching = gate;
         Read read = new Read(
-                around.isolation(key.groupId()),
+                services.isolation(key.groupId()),
                 System.currentTimeMillis() + WATCH_MS,
                 gate,
                 new ByteBudget(1),
                 List.of(new Read.Part(partition, seenTo, 1, leaderEpoch, -1)));
-        around.bus().ask(around.bus().shardOf(partition), read).onComplete(reply -> {
+        services.bus().ask(services.bus().shardOf(partition), read).onComplete(reply -> {
             watching = null;
             if (reply.succeeded()) {
                 reply.result().results().get(0).records().release();
@@ -379,17 +379,17 @@ final class LedShare {
         });
     }
 
-    // What members say.
+    // Acknowledgements
 
-    /** @param answer called when it is durable, or with the error */
-    void acknowledge(String member, List<Acknowledgement> said, Consumer<Errors> answer) {
+    /** @param answer called with NONE when the change is durable, or with the error */
+    void acknowledge(String member, List<Acknowledgement> acknowledgements, Consumer<Errors> answer) {
         SharePartition share = state;
         if (failure != Errors.NONE || share == null) {
             // No member has acquired anything here yet.
             answer.accept(failure == Errors.NONE ? Errors.INVALID_RECORD_STATE : failure);
             return;
         }
-        Errors error = share.acknowledge(member, said, limits(), SteadyClock.nowMs());
+        Errors error = share.acknowledge(member, acknowledgements, limits(), SteadyClock.nowMs());
         if (error == Errors.NONE && share.isChanged()) {
             writer.await(answer);
         } else {
@@ -398,7 +398,7 @@ final class LedShare {
         changed();
     }
 
-    /** A member's session has ended. Returns whether it was the last one. */
+    /** Releases the records of a member whose session has ended. Returns true if it was the last member. */
     boolean release(String member) {
         SharePartition share = state;
         if (share != null && share.release(member, limits(), SteadyClock.nowMs())) {
@@ -408,23 +408,23 @@ final class LedShare {
         return members.isEmpty();
     }
 
-    /** Something may be to be written, and to be handed out. */
+    /** Saves any changes, and wakes the fetches that can now get records. */
     private void changed() {
         writer.write();
         if (limits().pauseMs() > 0) {
             armExpiry();
         }
-        wakeIfWorthIt();
+        wakeIfReady();
     }
 
-    private void wakeIfWorthIt() {
+    private void wakeIfReady() {
         if (!waiting.isEmpty() && mayHandOut()) {
-            // Not within this call, so that the caller continues first.
-            around.context().runOnContext(later -> wakeWaiting());
+            // Wake them in a later task, so that the caller finishes first.
+            services.context().runOnContext(later -> wakeWaiting());
         }
     }
 
-    /** Locks end in the order in which they began, but pauses are shorter. */
+    /** Sets the timer. Locks expire in the order of their start, so only a pause can need an earlier timer. */
     private void armExpiry() {
         SharePartition share = state;
         if (share == null || failure != Errors.NONE || (expiryTimer >= 0 && limits().pauseMs() == 0)) {
@@ -432,9 +432,9 @@ final class LedShare {
         }
         long atMs = share.nextExpiryMs();
         if (atMs < expiryAtMs) {
-            around.vertx().cancelTimer(expiryTimer);
+            services.vertx().cancelTimer(expiryTimer);
             expiryAtMs = atMs;
-            expiryTimer = around.vertx().setTimer(Math.max(1, atMs - SteadyClock.nowMs()), rang -> {
+            expiryTimer = services.vertx().setTimer(Math.max(1, atMs - SteadyClock.nowMs()), timer -> {
                 expiryTimer = -1;
                 expiryAtMs = Long.MAX_VALUE;
                 if (failure == Errors.NONE) {
@@ -466,12 +466,12 @@ final class LedShare {
         return !members.isEmpty();
     }
 
-    /** Whether it can be left without a loss: whatever was decided is written, and so are the dead letters. */
+    /** Returns true if the partition can be unloaded without a loss: all changes and dead letters are written. */
     boolean isIdle() {
         return waiting.isEmpty() && !reading && writer.isIdle() && (deadLetters == null || deadLetters.isIdle());
     }
 
-    /** Nothing more is decided here. */
+    /** Stops serving the partition, and fails the waiting requests. */
     void fail(Errors error) {
         if (failure != Errors.NONE) {
             return;
@@ -482,13 +482,13 @@ final class LedShare {
             default -> error;
         };
         if (expiryTimer >= 0) {
-            around.vertx().cancelTimer(expiryTimer);
+            services.vertx().cancelTimer(expiryTimer);
         }
         ReadGate gate = watching;
         if (gate != null) {
-            around.bus()
-                    .ask(around.bus().shardOf(partition), new ReleaseRead(gate))
-                    .onFailure(gone -> LOG.debug("{} is not there any more", partition.topicPartition()));
+            services.bus()
+                    .ask(services.bus().shardOf(partition), new ReleaseRead(gate))
+                    .onFailure(gone -> LOG.debug("the shard of {} has stopped", partition.topicPartition()));
         }
         DeadLetters letters = deadLetters;
         if (letters != null) {

@@ -17,11 +17,11 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What the share-partitions of a verticle have in common.
+ * The services that the share partitions of a verticle have in common.
  *
- * @param flush called when requests may have been answered
+ * @param flush sends the replies that have been collected
  */
-record ShareSurroundings(
+record ShareServices(
         Vertx vertx,
         Context context,
         Bus bus,
@@ -31,7 +31,7 @@ record ShareSurroundings(
         DeadLetterPorts deadLetters,
         Runnable flush) {
 
-    /** Of {@code share.version}. */
+    /** The first level of {@code share.version} with dead letter topics. */
     private static final int WITH_DEAD_LETTERS = 2;
 
     private static final long LATEST = -1;
@@ -46,7 +46,7 @@ record ShareSurroundings(
                 .withDeadLetters(!deadLetterTopic(groupId).isEmpty());
     }
 
-    /** The topic for what the group gives up; empty if it has none. */
+    /** Returns the name of the group's dead letter topic, or an empty string. */
     String deadLetterTopic(String groupId) {
         return metadata.image().featureLevel("share.version") >= WITH_DEAD_LETTERS
                 ? GroupConfigs.deadLetterTopic(configs(groupId))
@@ -63,13 +63,13 @@ record ShareSurroundings(
                 : Isolation.READ_UNCOMMITTED;
     }
 
-    /** Where a group begins in a partition that it has never read. Fails if the log cannot say now. */
+    /** Returns a group's start offset in a partition that it has never read. Fails if the log is unavailable. */
     Future<Long> beginning(PartitionKey partition, String groupId, int leaderEpoch) {
         long timestamp = GroupConfigs.shareReset(configs(groupId))
                 .map(back -> System.currentTimeMillis() - back.toMillis())
                 .orElseGet(() -> GroupConfigs.sharesFromEarliest(configs(groupId)) ? EARLIEST : LATEST);
         return offset(partition, groupId, leaderEpoch, timestamp)
-                // Nothing is as young as that.
+                // A negative offset means that all records are older than the timestamp.
                 .compose(found ->
                         found >= 0 ? Future.succeededFuture(found) : offset(partition, groupId, leaderEpoch, LATEST));
     }

@@ -13,52 +13,53 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Waits until the logs have as much as a member wants to get at once, or its time is over. On the context of its verticle. */
-final class EnoughBytes {
+/**
+ * Waits until the logs have a fetch's {@code min.bytes}, or until its deadline. Confined to the context of its
+ * verticle.
+ */
+final class MinBytesWait {
 
-    private final ShareSurroundings around;
+    private final ShareServices services;
     private final ShareCall.Fetch fetch;
     private final ReadGate gate;
     private List<Integer> shards = List.of();
-    private boolean isNothingThere = true;
+    private boolean isEmpty = true;
 
-    EnoughBytes(ShareSurroundings around, ShareCall.Fetch fetch) {
-        this.around = around;
+    MinBytesWait(ShareServices services, ShareCall.Fetch fetch) {
+        this.services = services;
         this.fetch = fetch;
         this.gate = new ReadGate(fetch.minBytes());
     }
 
     /**
-     * Never fails: what is wrong shows when the records are read.
-     *
-     * @return whether there is something to read; a shard also answers when the partition changes in other ways
+     * Returns true if there is something to read. A shard also replies when a partition changes in other ways. Never
+     * fails, because the following read reports any error.
      */
     Future<Boolean> await(List<Read.Part> parts) {
         Map<Integer, List<Read.Part>> byShard = parts.stream()
-                .collect(Collectors.groupingBy(part -> around.bus().shardOf(part.partition())));
+                .collect(Collectors.groupingBy(part -> services.bus().shardOf(part.partition())));
         shards = List.copyOf(byShard.keySet());
         ByteBudget budget = new ByteBudget(fetch.minBytes());
         List<Future<?>> reads = new ArrayList<>();
         byShard.forEach((shard, own) -> {
-            Read read = new Read(around.isolation(fetch.groupId()), fetch.deadlineMs(), gate, budget, own);
-            reads.add(around.bus().ask(shard, read).onSuccess(reply -> {
+            Read read = new Read(services.isolation(fetch.groupId()), fetch.deadlineMs(), gate, budget, own);
+            reads.add(services.bus().ask(shard, read).onSuccess(reply -> {
                 reply.results().forEach(result -> {
-                    isNothingThere &=
-                            result.error() == Errors.NONE && result.records().isEmpty();
+                    isEmpty &= result.error() == Errors.NONE && result.records().isEmpty();
                     result.records().release();
                 });
-                // One shard is enough to know.
+                // One shard's reply ends the wait.
                 end();
             }));
         });
-        return Future.join(reads).transform(all -> Future.succeededFuture(all.failed() || !isNothingThere));
+        return Future.join(reads).transform(all -> Future.succeededFuture(all.failed() || !isEmpty));
     }
 
-    /** The fetch no longer waits. */
+    /** Releases the waiting reads. */
     void end() {
         shards.forEach(shard -> {
-            // A shard that is gone holds nothing.
-            Future<?> unused = around.bus().ask(shard, new ReleaseRead(gate));
+            // A shard that has stopped has no waiting read.
+            Future<?> unused = services.bus().ask(shard, new ReleaseRead(gate));
         });
     }
 }
