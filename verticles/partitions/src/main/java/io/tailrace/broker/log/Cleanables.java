@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A shard's part in compaction: it names the log that needs it most, and exchanges segments. {@link CleanerVerticle} does the work between. */
+/**
+ * The shard's side of compaction: it selects the dirtiest log, and swaps in the compacted segments. {@link
+ * CleanerVerticle} rewrites them.
+ */
 final class Cleanables {
 
     private static final Logger LOG = LoggerFactory.getLogger(Cleanables.class);
@@ -26,7 +29,7 @@ final class Cleanables {
         HostedPartition best = null;
         double bestRatio = -1;
         for (HostedPartition partition : partitions.all()) {
-            // Housekeeping loads the others now and then, if they may be due.
+            // Housekeeping periodically loads the other logs if they may be due.
             boolean isOut = !partition.log().isInMemory() || request.except().contains(partition.key());
             double ratio = isOut ? -1 : dirtyRatio(partition, nowMs);
             if (ratio > bestRatio) {
@@ -73,7 +76,7 @@ final class Cleanables {
             return new TakeInCleaned.Reply(taken);
         } catch (StorageException offline) {
             LOG.error(
-                    "topic={} partition={}: a compacted segment could not be put in its place, the log is offline",
+                    "topic={} partition={}: cannot swap in a compacted segment, the log is offline",
                     request.partition().topic(),
                     request.partition().partition(),
                     offline);

@@ -2,10 +2,10 @@
 package io.tailrace.broker.log;
 
 /**
- * How a node compacts.
+ * The settings of compaction.
  *
- * @param backoffMs how long it rests when nothing is due
- * @param mapBytes the most that the map of keys may take
- * @param maxBytesPerSecond the most that is read in a second
+ * @param backoffMs the pause when no log is due
+ * @param mapBytes the maximum size of the key map
+ * @param maxBytesPerSecond the maximum read rate
  */
 public record CleanerRules(long backoffMs, int mapBytes, double maxBytesPerSecond) {}

@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs of a node, one at a time, on a thread of its own: asks every shard for its dirtiest log, works on the dirtiest of those in
- * small steps, and gives the segments that come of it to the shard that owns the log, one by one. The shards go on with appends and reads
- * meanwhile; nothing of theirs is touched from here.
+ * Compacts the logs of a node, one at a time, on its own thread. It asks every shard for its dirtiest log, rewrites the
+ * dirtiest of those in small steps, and hands the new segments to the log's shard one by one. The shards continue to
+ * append and read meanwhile; this class never touches their state.
  *
  * <p>A log that cannot be compacted is skipped until the node restarts, so a damaged one is not read over and over.
  */
@@ -40,20 +40,20 @@ public final class CleanerVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(CleanerVerticle.class);
 
-    /** What a step reads; with a throttle, what it reads at a time. */
+    /** The bytes that one step reads. The throttle pauses between steps. */
     private static final int STEP_BYTES = 1 << 20;
 
     private final Bus bus;
     private final Disk disk;
     private final SyncPriority priority;
     private final Supplier<CleanerRules> rules;
-    private final Set<PartitionKey> givenUp = new HashSet<>();
+    private final Set<PartitionKey> uncleanable = new HashSet<>();
     private @Nullable OffsetMap map;
     private @Nullable CompactionTask task;
     private final PendingAnswers pending = new PendingAnswers();
     private boolean stopping;
 
-    /** @param rules as they are now: they may change while the node runs */
+    /** @param rules returns the current settings, which may change while the node runs */
     public CleanerVerticle(Bus bus, Disk disk, Supplier<CleanerRules> rules, SyncPriority priority) {
         this.priority = priority;
         this.bus = bus;
@@ -61,7 +61,7 @@ public final class CleanerVerticle extends VerticleBase {
         this.rules = rules;
     }
 
-    /** How it is to be deployed: with one thread, which may block. */
+    /** Returns the options with which this verticle must be deployed: one thread, which may block. */
     public static DeploymentOptions options() {
         return new DeploymentOptions()
                 .setThreadingModel(ThreadingModel.WORKER)
@@ -71,20 +71,20 @@ public final class CleanerVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        rest();
+        backOff();
         return Future.succeededFuture();
     }
 
-    private void rest() {
+    private void backOff() {
         if (!stopping) {
-            vertx.setTimer(Math.max(1, rules.get().backoffMs()), rested -> look());
+            vertx.setTimer(Math.max(1, rules.get().backoffMs()), timer -> findWork());
         }
     }
 
-    private void look() {
-        List<Future<FindCleanable.Reply>> asked = bus.askAll(new FindCleanable(givenUp));
-        pending.await(Future.join(asked)).onComplete(answered -> {
-            List<Candidate> candidates = asked.stream()
+    private void findWork() {
+        List<Future<FindCleanable.Reply>> replies = bus.askAll(new FindCleanable(uncleanable));
+        pending.await(Future.join(replies)).onComplete(answered -> {
+            List<Candidate> candidates = replies.stream()
                     .filter(Future::succeeded)
                     .flatMap(reply -> reply.result().candidate().stream())
                     .toList();
@@ -97,7 +97,7 @@ public final class CleanerVerticle extends VerticleBase {
                 candidates.stream().map(candidate -> candidate.claimed().plan()).toList();
         CompactionPlan dirtiest = CompactionPolicy.dirtiest(plans).orElse(null);
         if (stopping || dirtiest == null) {
-            rest();
+            backOff();
             return;
         }
         Candidate chosen = candidates.get(plans.indexOf(dirtiest));
@@ -105,7 +105,7 @@ public final class CleanerVerticle extends VerticleBase {
         step(chosen);
     }
 
-    /** As large as the pass can need, and kept for the next one. */
+    /** Returns a key map that is large enough for the plan. Later passes reuse it. */
     private OffsetMap mapFor(CompactionPlan plan) {
         long keys = plan.endOffset() - plan.firstDirtyOffset();
         int bytes = OffsetMap.memoryFor(keys, rules.get().mapBytes());
@@ -121,7 +121,7 @@ public final class CleanerVerticle extends VerticleBase {
         CompactionTask running = task;
         if (running == null || stopping || chosen.claimed().claim().isVoid()) {
             dropTask();
-            rest();
+            backOff();
             return;
         }
         long startNs = System.nanoTime();
@@ -136,9 +136,9 @@ public final class CleanerVerticle extends VerticleBase {
             dropTask();
             onFailure(chosen, failed);
             return;
-        } catch (RuntimeException damaged) { // whatever decompression or the rewriting of records finds wrong
+        } catch (RuntimeException damaged) { // decompression or rewriting has found a malformed record
             dropTask();
-            giveUp(chosen.partition(), damaged);
+            markUncleanable(chosen.partition(), damaged);
             return;
         }
         long pauseMs = priority.pauseMs(
@@ -152,51 +152,51 @@ public final class CleanerVerticle extends VerticleBase {
 
     private void onFailure(Candidate chosen, StorageException failed) {
         PartitionKey partition = chosen.partition();
-        boolean isOutrun = failed.kind() == StorageException.Kind.NOT_FOUND
+        boolean isObsolete = failed.kind() == StorageException.Kind.NOT_FOUND
                 || chosen.claimed().claim().isVoid();
-        if (isOutrun) {
+        if (isObsolete) {
             LOG.debug(
                     "topic={} partition={}: the log changed during compaction",
                     partition.topic(),
                     partition.partition());
-            rest();
+            backOff();
         } else if (failed.kind() == StorageException.Kind.NO_SPACE) {
             LOG.warn(
                     "topic={} partition={}: no space left to compact in",
                     partition.topic(),
                     partition.partition(),
                     failed);
-            rest();
+            backOff();
         } else {
-            giveUp(partition, failed);
+            markUncleanable(partition, failed);
         }
     }
 
-    private void giveUp(PartitionKey partition, Exception why) {
+    private void markUncleanable(PartitionKey partition, Exception cause) {
         LOG.error(
                 "topic={} partition={}: cannot be compacted, and will not be until the next start",
                 partition.topic(),
                 partition.partition(),
-                why);
-        givenUp.add(partition);
-        rest();
+                cause);
+        uncleanable.add(partition);
+        backOff();
     }
 
     private void finish(Candidate chosen, CompactionResult result) {
         CompactionPlan plan = chosen.claimed().plan();
         if (result.cleanedTo() <= plan.firstDirtyOffset()) {
             discard(plan, result, 0);
-            giveUp(
+            markUncleanable(
                     chosen.partition(),
                     new IllegalStateException(
                             "log.cleaner.dedupe.buffer.size=" + rules.get().mapBytes()
                                     + " has no room for the keys of one batch at offset " + plan.firstDirtyOffset()));
             return;
         }
-        takeIn(chosen, result, 0);
+        swapIn(chosen, result, 0);
     }
 
-    private void takeIn(Candidate chosen, CompactionResult result, int index) {
+    private void swapIn(Candidate chosen, CompactionResult result, int index) {
         List<Replacement> replacements = result.replacements();
         boolean isLast = index == replacements.size() - 1;
         PartitionKey partition = chosen.partition();
@@ -208,7 +208,7 @@ public final class CleanerVerticle extends VerticleBase {
         pending.await(bus.ask(bus.shardOf(partition), cleaned)).onComplete(answered -> {
             if (answered.failed() || !answered.result().taken()) {
                 discard(chosen.claimed().plan(), result, index);
-                rest();
+                backOff();
             } else if (isLast) {
                 LOG.info(
                         "topic={} partition={}: compacted up to offset {}, {} bytes became {}",
@@ -217,9 +217,9 @@ public final class CleanerVerticle extends VerticleBase {
                         result.cleanedTo(),
                         result.bytesBefore(),
                         result.bytesAfter());
-                look();
+                findWork();
             } else {
-                takeIn(chosen, result, index + 1);
+                swapIn(chosen, result, index + 1);
             }
         });
     }
@@ -239,7 +239,7 @@ public final class CleanerVerticle extends VerticleBase {
         }
     }
 
-    /** What the running pass has written so far is removed. */
+    /** Deletes the files of an unfinished pass. */
     @Override
     public Future<?> stop() {
         stopping = true;

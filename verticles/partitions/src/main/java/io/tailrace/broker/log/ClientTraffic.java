@@ -3,7 +3,7 @@ package io.tailrace.broker.log;
 
 import io.tailrace.cluster.bus.DescribePartitions;
 
-/** Counts what clients wrote to one partition and read from it. Belongs to its shard. */
+/** Counts the records and bytes that clients wrote to one partition and read from it. Confined to its shard. */
 final class ClientTraffic {
 
     private long recordsIn;

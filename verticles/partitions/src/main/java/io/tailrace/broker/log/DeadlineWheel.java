@@ -7,26 +7,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deadlines of a shard, by the hundred thousand, on one timer. A hashed wheel (Varghese and Lauck): slot {@code deadline / TICK_MS} modulo
- * the number of slots holds a doubly linked list, so adding and cancelling cost a few pointers and no allocation. A bit set of the slots in
- * use finds the next one to look at, so that a wheel with nothing due sleeps.
+ * Runs the deadlines of a shard, up to hundreds of thousands, on one timer. It is a hashed wheel (Varghese and Lauck):
+ * slot {@code deadline / TICK_MS} modulo the number of slots holds a doubly linked list, so adding and cancelling
+ * allocate nothing. A bit set finds the next slot in use, so a wheel sleeps while nothing is due.
  *
- * <p>A deadline fires up to one tick late, never early. Those further away than one turn of the wheel stay in their slot until their turn
- * comes.
+ * <p>A deadline fires up to one tick late, never early. One that is more than a revolution away stays in its slot until
+ * it is due.
  *
- * <p>Pure: the host asks {@link #nextMs} when to call {@link #advance}. Owned by the shard's thread.
+ * <p>The wheel has no clock: the host calls {@link #advance} at {@link #nextMs}. Confined to the shard's thread.
  */
 final class DeadlineWheel {
 
-    /** Long polls and produce timeouts are given in hundreds of milliseconds; ten more are not noticed. */
+    /** Long polls and produce timeouts are hundreds of milliseconds, so this precision suffices. */
     static final int TICK_MS = 10;
 
     private static final int SLOTS = 1024;
 
-    /** In no slot. */
+    /** The slot of a deadline that is not in the wheel. */
     private static final int OUT = -1;
 
-    /** In no slot, and about to expire. */
+    /** The slot of a deadline that has left the wheel and is about to expire. */
     private static final int EXPIRING = -2;
 
     private final @Nullable Deadline[] slots = new Deadline[SLOTS];
@@ -38,14 +38,14 @@ final class DeadlineWheel {
         this.tick = nowMs / TICK_MS;
     }
 
-    /** Something that may run out of time. In at most one wheel, once at a time. */
+    /** An operation that may time out. It can be in only one wheel, and only once at a time. */
     abstract static class Deadline {
         private long deadlineMs;
         private int slot = OUT;
         private @Nullable Deadline previous;
         private @Nullable Deadline next;
 
-        /** Its time is over; it is out of the wheel already. */
+        /** Called when the deadline has passed, after it has left the wheel. */
         abstract void expire(long nowMs);
     }
 
@@ -63,7 +63,7 @@ final class DeadlineWheel {
         used.set(slot);
     }
 
-    /** Takes it out; nothing happens if it is not in. */
+    /** Removes the deadline, if it is in the wheel. */
     void cancel(Deadline deadline) {
         if (deadline.slot < 0) {
             deadline.slot = OUT;
@@ -85,7 +85,10 @@ final class DeadlineWheel {
         deadline.next = null;
     }
 
-    /** When to call {@link #advance} next, milliseconds since the epoch; {@link Long#MAX_VALUE} if there is nothing to wait for. */
+    /**
+     * Returns the time of the next {@link #advance} in epoch milliseconds, or {@link Long#MAX_VALUE} if the wheel is
+     * empty.
+     */
     long nextMs() {
         if (used.isEmpty()) {
             return Long.MAX_VALUE;
@@ -96,7 +99,7 @@ final class DeadlineWheel {
         return (tick + 1 + ahead) * TICK_MS;
     }
 
-    /** Expires what is due. */
+    /** Expires all deadlines that have passed. */
     void advance(long nowMs) {
         long target = nowMs / TICK_MS;
         if (target <= tick) {
@@ -112,7 +115,7 @@ final class DeadlineWheel {
         }
     }
 
-    /** In two passes: what expires may cancel, or add, others of the same slot. */
+    /** Takes two passes, because an expiring deadline may cancel or add others in the same slot. */
     private void expireSlot(int slot, long nowMs) {
         for (Deadline at = slots[slot]; at != null; ) {
             Deadline next = at.next;

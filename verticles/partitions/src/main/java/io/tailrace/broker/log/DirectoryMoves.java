@@ -18,22 +18,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves logs of a shard to other log directories, while they are in use. Another thread copies, a piece at a time, and no faster than
- * {@link MovePace} says; the shard's thread takes the last little piece and goes on in the copy.
+ * Moves logs of a shard to other log directories while they are in use. Another thread copies them in pieces, at the
+ * rate of {@link MovePace}. The shard's thread copies the last piece and switches to the copy.
  */
 final class DirectoryMoves {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryMoves.class);
 
-    /** How soon to look again whether the shard could go on in a copy. */
-    private static final long LOOK_MS = 20;
+    /** How often to check whether the shard can switch to a nearly complete copy. */
+    private static final long POLL_INTERVAL_MS = 20;
 
     private final Vertx vertx;
     private final HostedPartitions partitions;
     private final ShardPorts ports;
     private final Runnable idleTurn;
 
-    /** One for the node: its disks have other things to do. */
+    /** Shared by all shards, to limit the load on the disks. */
     private final WorkerExecutor copyThread;
 
     private boolean isWaiting;
@@ -64,7 +64,7 @@ final class DirectoryMoves {
             results.replaceAll(result -> result == Errors.NONE ? Errors.KAFKA_STORAGE_ERROR : result);
         }
         if (!isWaiting) {
-            later(1); // not in the middle of a turn
+            schedule(1); // not in the middle of a turn
         }
         return new MoveLogs.Reply(results);
     }
@@ -89,7 +89,7 @@ final class DirectoryMoves {
         return partitions.shardLog().moves();
     }
 
-    /** Copies the next piece, unless one is being copied or there is none. To be called now and then, between turns. */
+    /** Copies the next piece, unless a copy is running or nothing is left. Call this periodically, between turns. */
     void step() {
         report();
         if (copying || isWaiting || stopping || partitions.brokerEpoch() < 0) {
@@ -98,7 +98,7 @@ final class DirectoryMoves {
         long nowMs = System.currentTimeMillis();
         long openAtMs = ports.movePace().openAtMs(ports.metadata().image(), nowMs);
         if (openAtMs > nowMs) {
-            later(openAtMs - nowMs);
+            schedule(openAtMs - nowMs);
             return;
         }
         CopyTicket ticket = moves().next(ports.movePace().pieceBytes());
@@ -106,7 +106,7 @@ final class DirectoryMoves {
             copy(ticket);
         } else if (moves().isAlmostThere()) {
             idleTurn.run();
-            later(LOOK_MS);
+            schedule(POLL_INTERVAL_MS);
         }
     }
 
@@ -129,9 +129,9 @@ final class DirectoryMoves {
                 });
     }
 
-    private void later(long delayMs) {
+    private void schedule(long delayMs) {
         isWaiting = true;
-        vertx.setTimer(Math.max(1, delayMs), rang -> {
+        vertx.setTimer(Math.max(1, delayMs), timer -> {
             isWaiting = false;
             step();
         });
@@ -147,7 +147,7 @@ final class DirectoryMoves {
         }
     }
 
-    /** What is left is taken up by the next start. */
+    /** Stops copying. The next start resumes unfinished moves. */
     void stop() {
         stopping = true;
     }
@@ -156,7 +156,7 @@ final class DirectoryMoves {
         return copying;
     }
 
-    /** To be waited for, once it is not {@linkplain #isBusy busy}. */
+    /** Releases the copy thread. Call this when no copy is {@linkplain #isBusy running}, and wait for the result. */
     Future<?> close() {
         return copyThread.close();
     }

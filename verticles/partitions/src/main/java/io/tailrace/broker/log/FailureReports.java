@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports to the controller the replicas here that the image trusts and that have failed: their log is offline, corrupt, or could not be created. What to
- * report follows from logs and image alone, so nothing has to be remembered, and a report that was lost is repeated by the next look.
+ * Reports failed replicas to the controller, if the image still relies on them: their log is offline, corrupt, or could
+ * not be created. Each check derives its report from the logs and the image alone, so the next check repeats a lost
+ * one.
  *
- * <p>On the shard's thread. One report is under way at a time.
+ * <p>Confined to the shard's thread. At most one report is in flight.
  */
 final class FailureReports {
 
@@ -26,13 +27,13 @@ final class FailureReports {
 
     private static final long TIMEOUT_MS = 5_000;
 
-    /** Bounds one request; the rest follows with the next. */
-    private static final int REPLICAS_MOST = 1_000;
+    /** Bounds one request. The next check reports the remaining replicas. */
+    private static final int MAX_REPLICAS = 1_000;
 
     private final Context shard;
     private final ControllerClient controller;
     private final int nodeId;
-    private boolean underWay;
+    private boolean inFlight;
 
     FailureReports(Context shard, ControllerClient controller, int nodeId) {
         this.shard = shard;
@@ -44,42 +45,43 @@ final class FailureReports {
     void look(HostedPartitions partitions) {
         long nowMs = System.currentTimeMillis();
         long brokerEpoch = partitions.brokerEpoch();
-        if (underWay || brokerEpoch < 0) {
+        if (inFlight || brokerEpoch < 0) {
             return;
         }
         List<FailedReplica> failed = new ArrayList<>();
         for (PartitionLog log : partitions.shardLog().partitions()) {
-            if (!log.isOnline()) { // and no more for each log: there may be ten thousands
+            if (!log.isOnline()) { // keep this loop cheap: there may be tens of thousands of logs
                 HostedPartition hosted = partitions.hosted(Housekeeping.key(log));
                 add(failed, Housekeeping.key(log), false, hosted != null && hosted.isCorrupt(), partitions);
             }
         }
         for (HostedPartition hosted : partitions.all()) {
             if (!hosted.log().isOnline()) {
-                continue; // it is on the list
+                continue; // added above
             }
             if (hosted.isCorrupt()) {
                 add(failed, hosted.key(), true, true, partitions);
             } else if (!hosted.log().hasRoomForCopies(nowMs) && partitions.isInSyncWithOthers(hosted.key())) {
-                // Else producers would wait for room here, or for this replica. The last in sync leads on.
+                // Otherwise producers would wait for this replica's disk space. The last in-sync replica keeps
+                // leading.
                 add(failed, hosted.key(), true, false, partitions);
             }
         }
         for (TopicIdPartition unopened : partitions.unopened()) {
-            // As with a corrupt log: the last replica leads on, for the log may be there in a while.
+            // As with a corrupt log, the last replica keeps leading, because a later attempt may open the log.
             add(failed, HostedPartitions.key(unopened), true, false, partitions);
         }
         if (failed.isEmpty()) {
             return;
         }
-        underWay = true;
+        inFlight = true;
         LOG.warn(
                 "{} replicas on this node have failed or have no room; the controller is asked to rely on others",
                 failed.size());
         controller
                 .submit(new ReportFailedReplicas(nodeId, brokerEpoch, failed), TIMEOUT_MS)
                 .onComplete(done -> shard.runOnContext(answered -> {
-                    underWay = false;
+                    inFlight = false;
                     if (done.failed() || !isOk(done.result())) {
                         LOG.warn("could not report failed replicas to the controller yet, retrying: {}", done);
                     }
@@ -96,7 +98,7 @@ final class FailureReports {
             boolean isReadable,
             boolean isCorrupt,
             HostedPartitions partitions) {
-        if (failed.size() < REPLICAS_MOST && partitions.isToBeReported(key, isReadable, isCorrupt)) {
+        if (failed.size() < MAX_REPLICAS && partitions.isToBeReported(key, isReadable, isCorrupt)) {
             failed.add(new FailedReplica(key.topicId(), key.partition(), isReadable));
         }
     }

@@ -21,12 +21,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Syncs several files with one {@code syncfs}, which commits the file system once instead of once for each file.
  *
- * <p>The call also writes every other unsynced file of that file system. So this class declines while much data is unsynced, and for a while after calls
- * that were much slower than syncing each file. The caller then syncs each file. {@code docs/decisions/0042} explains each rule. Safe from any thread.
+ * <p>The call also writes every other unsynced file of that file system. So this class declines while much data is
+ * unsynced, and for a while after calls that were much slower than syncing each file. The caller then syncs each file.
+ * {@code docs/decisions/0042} explains each rule. Thread-safe.
  */
 final class FileSystemSync {
 
-    /** What this class needs from the operating system. */
+    /** The system calls that this class needs. */
     interface Kernel {
 
         /** Returns the type of the directory's file system, such as {@code ext4}. */
@@ -35,7 +36,7 @@ final class FileSystemSync {
         /** Returns whether the file is on the directory's file system. A link to a partition's folder may lead to another disk. */
         boolean contains(Path directory, FileChannel file) throws IOException;
 
-        /** Returns how many bytes all programs have written and the kernel has not. */
+        /** Returns the size of the dirty pages of all processes. */
         long dirtyBytes() throws IOException;
 
         /** Syncs the file system of this file; returns 0, or the errno of a failure. */

@@ -15,9 +15,9 @@ final class FollowedPartitions {
     private int sent;
 
     /**
-     * Puts a partition where it belongs now.
+     * Moves a partition to the set that matches its state.
      *
-     * @param to null if it is no copy
+     * @param to null if the partition follows no leader
      */
     static void place(HostedPartition partition, @Nullable FollowedPartitions to, boolean isPositionSent) {
         FollowedPartitions from = partition.copies();
@@ -41,7 +41,7 @@ final class FollowedPartitions {
         partition.copies(to, isPositionSent);
     }
 
-    /** In the order in which they came. */
+    /** Returns the partitions with a position to send, in insertion order. */
     Set<HostedPartition> unsent() {
         return unsent;
     }

@@ -7,8 +7,9 @@ import io.tailrace.log.PartitionLog;
 import java.nio.channels.FileChannel;
 
 /**
- * Releases the page cache behind the end of followers' logs. No client reads those records here, so they would only displace the records of leaders.
- * The newest {@value #KEPT_BYTES} bytes stay, for consumers after a change of leader. The shard's thread only.
+ * Releases the page cache behind the end of followers' logs. No client reads those records here, so they would only
+ * displace the records of leaders. The newest {@value #KEPT_BYTES} bytes stay, for consumers after a change of leader.
+ * Confined to the shard's thread.
  */
 final class FollowerPages {
 
@@ -35,7 +36,7 @@ final class FollowerPages {
         this.followersServe = followersServe;
     }
 
-    /** The follower has written the records that it copied. */
+    /** Call this when the follower has written copied records. */
     void written(HostedPartition partition) {
         long copiedBytes = partition.takeCopiedBytes(STEP_BYTES);
         PartitionLog log = partition.log();

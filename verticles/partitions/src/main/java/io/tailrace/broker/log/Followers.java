@@ -27,10 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions of a shard that copy another node: what their leaders answered goes to the machine of each, to the log, and the next
- * positions back when all of it is durable. A late follower waits only for the write.
+ * Runs the {@link FollowerReplica} of each partition that a shard follows. It applies the leader's responses to the
+ * logs, and returns the next fetch positions when all records are durable. A late follower waits only for the write.
  *
- * <p>Batches are staged, written and synced with whatever else the turn has, so that copying costs no sync of its own.
+ * <p>Copied batches share the write and the sync of the turn's other batches, so copying costs no sync of its own.
  */
 final class Followers {
 
@@ -47,10 +47,13 @@ final class Followers {
     private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Integer, FollowedPartitions> byLeader = new HashMap<>();
 
-    /** Why copies cannot go on, as it was logged: each tries again five times a second. */
+    /**
+     * The last logged reason for each partition that cannot copy. Only changes are logged, because it retries five
+     * times a second.
+     */
     private final Map<PartitionKey, String> refusals = new HashMap<>();
 
-    /** What came with the answer that is being looked at. */
+    /** The records of the response that is being applied. */
     private ByteBuffer records = NO_RECORDS;
 
     Followers(Replies replies, TouchedPartitions touched, ParkedReads reads, FollowerPages pages) {
@@ -132,7 +135,7 @@ final class Followers {
     private static void truncate(HostedPartition partition, FollowerEffect.Truncate it) {
         if (it.belowHighWatermark()) {
             LOG.warn(
-                    "{}: the leader of epoch {} lacks what was committed; truncating to {}",
+                    "{}: the leader of epoch {} lacks committed records; truncating to {}",
                     partition.log().topicPartition(),
                     partition.follower().leaderEpoch(),
                     it.offset());
@@ -169,7 +172,8 @@ final class Followers {
                 }
                 yield Errors.NONE;
             }
-            case AppendResult.Duplicate old -> throw new IllegalStateException("a copy is never compared: " + old);
+            case AppendResult.Duplicate old ->
+                throw new IllegalStateException("unexpected duplicate in a replicated batch: " + old);
             case AppendResult.Rejected rejected -> {
                 if (!rejected.message().equals(refusals.put(partition.key(), rejected.message()))) {
                     LOG.warn("{}: cannot copy: {}", partition.log().topicPartition(), rejected.message());
@@ -179,7 +183,7 @@ final class Followers {
         };
     }
 
-    /** What was staged is written. */
+    /** Call this when the staged batches are written. */
     void written(HostedPartition partition, long nowMs) {
         if (partition.isCopying()) {
             partition.copying(false);
@@ -188,14 +192,14 @@ final class Followers {
         }
     }
 
-    /** More of the log may be durable. */
+    /** Call this when the durable end may have advanced. */
     void synced(HostedPartition partition, long nowMs) {
         if (partition.follower().isFollowing()) {
             step(partition, new FollowerEvent.Synced(), nowMs);
         }
     }
 
-    /** What was staged is not in the log. */
+    /** Call this when the staged batches could not be written. */
     void failed(HostedPartition partition, long nowMs) {
         if (partition.follower().isFollowing()) {
             partition.copying(false);
@@ -203,14 +207,14 @@ final class Followers {
         }
     }
 
-    /** Answers the turns of which everything is durable. */
+    /** Replies to the fetchers whose records are all durable. */
     void answer(HostedPartitions partitions, long nowMs) {
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
             Waiting turn = all.next();
             FollowedPartitions copies = copies(turn.leaderId);
             if (copies.unsent().stream().noneMatch(Followers::isBusy)) {
                 all.remove();
-                // What cannot be opened yet is looked for again.
+                // The fetcher must ask again for partitions whose log could not be opened yet.
                 long retryAtMs = partitions.unopened().isEmpty() ? Long.MAX_VALUE : nowMs + Housekeeping.CLEAN_UP_MS;
                 replies.reply(turn.call, reply(partitions.shardLog(), copies, retryAtMs, nowMs));
             }
@@ -229,7 +233,7 @@ final class Followers {
         int place = 0;
         for (HostedPartition partition : unsent) {
             if (!partition.log().hasRoomForCopies(nowMs)) {
-                // A position that is sent makes the leader wait for this replica.
+                // Send no position, because the leader would then wait for this replica.
                 retryAtMs = Math.min(retryAtMs, nowMs + Housekeeping.CLEAN_UP_MS);
                 continue;
             }
@@ -256,7 +260,7 @@ final class Followers {
         }
     }
 
-    /** The shard stops, so fetchers must not wait for it. */
+    /** Replies to all waiting fetchers, because the shard stops. */
     void close() {
         waiting.forEach(turn -> replies.reply(turn.call, new FollowerTurn.Reply(List.of(), Long.MAX_VALUE, 0)));
         waiting.clear();

@@ -20,20 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes and syncs the batches of a shard: one write per partition and turn, and one sync for all writes made during the last
- * sync.
+ * Writes and syncs the batches of a shard: one write per partition and turn, and one sync for all writes made during
+ * the last sync.
  *
- * <p>A sync runs on a thread of its own, so the shard keeps taking requests; their batches go into the next sync. If no request
- * waits and the disk is fast and idle, the shard syncs on its own thread after sending its replies. Waking another thread would
- * cost as much as that sync. One sync runs at a time. A failed sync is never retried, because the kernel may have dropped the
- * pages (fsyncgate); its logs go offline.
+ * <p>A sync runs on its own thread, so the shard keeps accepting requests; their batches go into the next sync. If no
+ * request waits and the disk is fast and idle, the shard syncs on its own thread after sending its replies. Waking
+ * another thread would cost as much as that sync. One sync runs at a time. A failed sync is never retried, because the
+ * kernel may have dropped the pages (fsyncgate); its logs go offline.
  */
 final class GroupCommit {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
 
-    /** On a disk that has been slower than this, the shard's thread never waits: what it keeps from its readers would be felt. */
-    private static final long QUICK_NANOS = 1_000_000;
+    /** If syncs take longer on average, the shard's thread never runs them, because it would delay reads. */
+    private static final long MAX_IN_PLACE_NANOS = 1_000_000;
 
     private final TouchedPartitions touched;
     private final LeaderHost leaders;
@@ -41,77 +41,77 @@ final class GroupCommit {
     private final Followers followers;
     private final HostedPartitions partitions;
     private final ShardLog shardLog;
-    private final Surroundings around;
+    private final Surroundings services;
     private final WorkerExecutor syncThread;
     private final WorkerExecutor journalThread;
 
     /** Is notified when a log goes offline. */
     @FunctionalInterface
     interface LogLoss {
-        /** @param wasLast whether no log of the shard is left */
+        /** @param wasLast true if the shard has no online log left */
         void tell(boolean wasLast);
     }
 
     /** The services outside the shard: threads for syncing, metrics, and the listener for offline logs. */
     record Surroundings(Vertx vertx, LogMetrics meters, SyncHelpers helpers, LogLoss onLogLost) {}
 
-    /** What was written since the sync that is out now began. */
+    /** The partitions that were written since the running sync began. */
     private final List<HostedPartition> written = new ArrayList<>();
 
     private boolean syncing;
     private boolean tidying;
 
     /** A moving average of the sync time. Only the syncing thread writes it; the hand-over orders successive syncs. */
-    private long usualNanos;
+    private long averageNanos;
 
-    /** When the last sync ended, by {@link System#nanoTime}. */
+    /** The end of the last sync, by {@link System#nanoTime}. */
     private long endedNanos = System.nanoTime();
 
-    /** To be done by {@link #syncInPlace}. */
+    /** The sync that {@link #syncInPlace} is to run. */
     private @Nullable Runnable inPlace;
 
-    /** Completed when no sync is out any more. */
+    /** Completed when no sync is running any more. */
     private Promise<Void> idle = Promise.promise();
 
     GroupCommit(
-            Surroundings around,
+            Surroundings services,
             int shard,
             TouchedPartitions touched,
             LeaderHost leaders,
             ParkedReads reads,
             Followers followers,
             HostedPartitions partitions) {
-        this.around = around;
+        this.services = services;
         this.touched = touched;
         this.leaders = leaders;
         this.reads = reads;
         this.followers = followers;
         this.partitions = partitions;
         this.shardLog = partitions.shardLog();
-        this.syncThread = around.vertx().createSharedWorkerExecutor("tailrace-sync-" + shard, 1);
-        this.journalThread = around.vertx().createSharedWorkerExecutor("tailrace-journal-" + shard, 1);
+        this.syncThread = services.vertx().createSharedWorkerExecutor("tailrace-sync-" + shard, 1);
+        this.journalThread = services.vertx().createSharedWorkerExecutor("tailrace-journal-" + shard, 1);
     }
 
     /**
-     * Writes what the turn staged and, unless one is out, starts a sync or has it wait for {@link #syncInPlace}.
+     * Writes the batches of the turn. Unless a sync is running, it starts one, or leaves one for {@link #syncInPlace}.
      *
-     * @param isQuiet whether no request waits for the shard's thread
+     * @param isQuiet true if no request waits for the shard's thread
      * @param afterSync runs on the shard's thread after the sync
      */
     void endTurn(boolean isQuiet, long nowMs, Runnable afterSync) {
-        List<HostedPartition> ofTurn = touched.take();
-        if (ofTurn.isEmpty() && (syncing || written.isEmpty())) {
+        List<HostedPartition> appended = touched.take();
+        if (appended.isEmpty() && (syncing || written.isEmpty())) {
             return;
         }
-        finish(shardLog.endTurn(nowMs), ofTurn, isQuiet, nowMs, afterSync);
+        finish(shardLog.endTurn(nowMs), appended, isQuiet, nowMs, afterSync);
     }
 
-    /** Whether a sync is out that requests wait for. */
+    /** Returns true while a sync is running that requests wait for. */
     boolean isSyncing() {
         return syncing;
     }
 
-    /** Does the sync that the turn left to this thread, if it left one. To be called when the answers of the turn are on their way. */
+    /** Runs the sync that the turn has left to this thread, if any. Call this after sending the turn's replies. */
     void syncInPlace() {
         Runnable due = inPlace;
         if (due != null) {
@@ -120,7 +120,9 @@ final class GroupCommit {
         }
     }
 
-    /** As {@link #endTurn}, also if nothing was appended: for what is due by time, and for what a crash left unsynced. */
+    /**
+     * Ends a turn even if nothing was appended, for syncs that are due by time and for data that a crash left unsynced.
+     */
     void endIdleTurn(long nowMs, Runnable afterSync) {
         TurnEnd end = shardLog.endTurn(nowMs);
         for (PartitionLog log : end.ticket().logs()) {
@@ -132,14 +134,14 @@ final class GroupCommit {
         finish(end, touched.take(), false, nowMs, afterSync);
     }
 
-    private void finish(TurnEnd end, List<HostedPartition> ofTurn, boolean isQuiet, long nowMs, Runnable afterSync) {
+    private void finish(TurnEnd end, List<HostedPartition> appended, boolean isQuiet, long nowMs, Runnable afterSync) {
         end.failures().forEach(failure -> fail(failure, nowMs));
-        for (HostedPartition partition : ofTurn) {
+        for (HostedPartition partition : appended) {
             leaders.onLogChanged(partition, nowMs);
             followers.written(partition, nowMs);
             synced(partition, nowMs);
         }
-        written.addAll(ofTurn);
+        written.addAll(appended);
         if (end.ticket().isEmpty()) {
             if (!syncing) {
                 written.clear();
@@ -150,14 +152,14 @@ final class GroupCommit {
         tidyJournal();
     }
 
-    /** Makes the journal's files, and frees them, on a thread that no append waits for. */
+    /** Creates and frees the journal's files, on a thread that no append waits for. */
     void tidyJournal() {
         SyncTicket ticket = shardLog.backgroundTicket();
         if (ticket.isEmpty()) {
             return;
         }
         tidying = true;
-        blocking(journalThread, () -> ticket.sync(around.helpers())).onComplete(done -> {
+        blocking(journalThread, () -> ticket.sync(services.helpers())).onComplete(done -> {
             tidying = false;
             if (done.succeeded()) {
                 shardLog.onSynced(ticket);
@@ -188,17 +190,20 @@ final class GroupCommit {
         }
     }
 
-    /** Where one sync follows the other, taking requests meanwhile is worth more than the two threads' handshake. */
+    /**
+     * Returns false if syncs follow each other closely. Accepting requests meanwhile then gains more than the thread
+     * hop costs.
+     */
     private boolean isDiskQuickAndIdle() {
-        return usualNanos < QUICK_NANOS && System.nanoTime() - endedNanos > usualNanos;
+        return averageNanos < MAX_IN_PLACE_NANOS && System.nanoTime() - endedNanos > averageNanos;
     }
 
     private void timed(SyncTicket ticket) {
         long began = System.nanoTime();
-        ticket.sync(around.helpers());
+        ticket.sync(services.helpers());
         long nanos = System.nanoTime() - began;
-        usualNanos += (nanos - usualNanos) / 8;
-        around.meters().synced(nanos);
+        averageNanos += (nanos - averageNanos) / 8;
+        services.meters().synced(nanos);
     }
 
     private void onOutcome(
@@ -222,8 +227,8 @@ final class GroupCommit {
     }
 
     /**
-     * Not ordered: Vert.x would put both threads' work into one queue of this context, and an append's sync behind the journal's. One
-     * ticket of a kind is out at a time, which is order enough.
+     * Runs a sync unordered. Otherwise Vert.x would queue the work of both threads on this context, and an append's
+     * sync would wait for the journal's. Each thread has only one ticket at a time, so no further order is needed.
      */
     private static Future<Boolean> blocking(WorkerExecutor thread, Runnable sync) {
         return thread.executeBlocking(
@@ -266,16 +271,16 @@ final class GroupCommit {
             }
         }
         if (!failure.isRetriable()) {
-            around.onLogLost().tell(shardLog.partitions().stream().noneMatch(log -> log.isOnline()));
+            services.onLogLost().tell(shardLog.partitions().stream().noneMatch(log -> log.isOnline()));
         }
     }
 
-    /** Done when no sync is out and nothing waits for one. */
+    /** Completes when no sync is running. */
     Future<Void> idle() {
         return syncing || tidying ? idle.future() : Future.succeededFuture();
     }
 
-    /** Ends the threads. To be waited for: what is left to happen then happens on the shard's thread, which has to be there still. */
+    /** Stops the threads. Wait for the result, because it completes on the shard's thread, which must still exist. */
     Future<?> close() {
         return Future.join(syncThread.close(), journalThread.close())
                 .onFailure(failure -> LOG.warn("a sync thread did not close", failure));

@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the leaders of a shard want their in-sync replicas to be: one request to the controller for all that came up in a turn. Every proposal
- * is answered to its machine, by the controller or by the failure to reach it; saying it again is the machine's business.
+ * Sends the ISR changes of a shard's leaders to the controller, in one request per turn. Each machine gets a response
+ * to its proposal, which is an error if the controller is unreachable. The machines retry by themselves.
  */
 final class IsrProposals {
 
     private static final Logger LOG = LoggerFactory.getLogger(IsrProposals.class);
 
-    /** Less than the machines wait before they look again. */
+    /** After this time a proposal fails, and its machine sends it again. */
     private static final long TIMEOUT_MS = 5_000;
 
     /** @param removals the reason for each follower that the proposal removes, by node id */
@@ -57,20 +57,20 @@ final class IsrProposals {
     }
 
     /**
-     * Sends what came up.
+     * Sends the proposals of this turn.
      *
-     * @param leaders take in the answers
-     * @param brokerEpoch of this node
-     * @param afterAnswer runs on the shard's thread when the machines have heard
+     * @param leaders receive the responses
+     * @param brokerEpoch this node's broker epoch
+     * @param afterAnswer runs on the shard's thread after the machines have got their responses
      */
     void flush(LeaderHost leaders, long brokerEpoch, Runnable afterAnswer) {
         if (proposals.isEmpty()) {
             return;
         }
-        List<Proposal> mine = proposals;
+        List<Proposal> sent = proposals;
         proposals = new ArrayList<>();
         ControllerRequest request = new ControllerRequest.AlterPartition(
-                nodeId, brokerEpoch, mine.stream().map(IsrProposals::change).toList());
+                nodeId, brokerEpoch, sent.stream().map(IsrProposals::change).toList());
         controller
                 .submit(request, TIMEOUT_MS)
                 .onComplete(done -> shard.runOnContext(answered -> {
@@ -78,11 +78,11 @@ final class IsrProposals {
                         LOG.error("the in-sync replicas could not be altered", done.cause());
                     }
                     List<Proposal> accepted = new ArrayList<>();
-                    for (int i = 0; i < mine.size(); i++) {
+                    for (int i = 0; i < sent.size(); i++) {
                         Errors error = done.succeeded() ? error(done.result(), i) : Errors.UNKNOWN_SERVER_ERROR;
-                        answer(leaders, mine.get(i), error);
+                        answer(leaders, sent.get(i), error);
                         if (error == Errors.NONE) {
-                            accepted.add(mine.get(i));
+                            accepted.add(sent.get(i));
                         }
                     }
                     warnOfRemovals(accepted);

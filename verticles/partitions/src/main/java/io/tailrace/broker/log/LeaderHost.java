@@ -106,7 +106,7 @@ final class LeaderHost {
         }
     }
 
-    /** The log has grown or starts later, so followers have records to copy or to delete. */
+    /** Call this when the log has grown or its start has advanced. Followers then have records to copy or to delete. */
     void onLogChanged(HostedPartition partition, long nowMs) {
         reads.onWritten(partition);
         if (partition.leader().hasFollowerAtEnd()) {
@@ -217,7 +217,7 @@ final class LeaderHost {
         return new Append.Result(rejected.error(), -1, -1, logStartOffset, records, message);
     }
 
-    /** One part of an append request, as the leader's machine knows it. Compared by identity. */
+    /** The handle by which the leader's machine refers to one part of an append request. Compared by identity. */
     static final class Ticket {
 
         private final PendingAppend append;
@@ -249,7 +249,10 @@ final class LeaderHost {
 
         private int undecided;
 
-        /** Whether the last decision sends the reply. False while the parts are still handed out, and after the deadline. */
+        /**
+         * True if the last decision sends the reply. False while the parts are still dispatched, and after the
+         * deadline.
+         */
         private boolean waiting;
 
         PendingAppend(Call<?> call, Append request) {

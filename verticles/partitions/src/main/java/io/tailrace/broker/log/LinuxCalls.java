@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The system calls behind {@link FileSystemSync} and {@link FollowerPages}. They need {@code java.lang.foreign}, which is final in Java 22. The project compiles for Java 21, so this
- * class links them by reflection. Safe from any thread.
+ * The system calls behind {@link FileSystemSync} and {@link FollowerPages}. They need {@code java.lang.foreign}, which
+ * is in Java 22. The project compiles for Java 21, so this class links them by reflection. Thread-safe.
  */
 final class LinuxCalls implements FileSystemSync.Kernel {
 
@@ -59,7 +59,7 @@ final class LinuxCalls implements FileSystemSync.Kernel {
         meminfo = FileChannel.open(Path.of("/proc/meminfo"));
     }
 
-    /** Returns the calls, or nothing if they are not linked yet, or this Java or this system does not have them. */
+    /** Returns the calls, or empty if they are not linked yet or not available on this platform. */
     static Optional<LinuxCalls> get() {
         return Linked.CALLS.getNow(Optional.empty());
     }

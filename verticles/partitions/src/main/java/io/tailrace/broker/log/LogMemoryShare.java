@@ -2,30 +2,30 @@
 package io.tailrace.broker.log;
 
 /**
- * For how many logs each shard has memory between uses: together they may take half of the heap. With too few, a producer that spreads over many partitions has
- * a log loaded for every batch.
+ * Computes how many logs each shard keeps in memory. Together they may take half of the heap. With too few, a producer
+ * that writes to many partitions causes a log to be loaded for every batch.
  */
 public final class LogMemoryShare {
 
-    /** What a log in use takes, with one segment and one producer. */
+    /** The heap of a loaded log with one segment and one producer. */
     private static final int LOG_BYTES = 3_500;
 
-    private static final int LEAST = 500;
+    private static final int MIN_LOGS = 500;
 
-    /** What a log needs to remember one producer. */
+    /** The heap of one producer's state in a log. */
     static final int PRODUCER_BYTES = 350;
 
     private static final int MIN_PRODUCERS = 2_000;
 
     private LogMemoryShare() {}
 
-    /** @param shards how many there are on the node, 1 or more */
+    /** @param shards the number of shards on the node, at least 1 */
     public static int ofShard(int shards) {
         return ofShard(Runtime.getRuntime().maxMemory(), shards);
     }
 
     static int ofShard(long heapBytes, int shards) {
-        return Math.clamp(heapBytes / 2 / LOG_BYTES / shards, LEAST, Integer.MAX_VALUE);
+        return Math.clamp(heapBytes / 2 / LOG_BYTES / shards, MIN_LOGS, Integer.MAX_VALUE);
     }
 
     /** Returns how many producers a shard with room for {@code logs} remembers: they may take a quarter as much, an eighth of the heap. */

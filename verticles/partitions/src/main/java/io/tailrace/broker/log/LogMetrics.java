@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.log;
 
-/** What log shards report about their work. Called on the threads of all shards: implementations only count. */
+/** Receives the metrics of log shards. All shards call it on their threads, so implementations must only count. */
 public interface LogMetrics {
 
     int LOCAL_DISK = -1;
 
-    /** A group commit made what had been written durable. */
+    /** Reports the duration of a group commit's sync. */
     default void synced(long nanos) {}
 
-    /** One partition's part of a produce request was appended. */
+    /** Reports that one partition's part of a produce request was appended. */
     default void appended(int recordBytes) {}
 
-    /** Producers waited in a shard until a replica had confirmed earlier records. The id may be {@link #LOCAL_DISK}. */
+    /**
+     * Reports that producers waited until a replica had confirmed earlier records. The id may be {@link #LOCAL_DISK}.
+     */
     default void delayed(int replicaId, long millis) {}
 
     /** Called about every two seconds by each shard. */
     default void tick() {}
 
-    /** Returns true if a shard of this node has synced within the last second. Any thread. */
+    /** Returns true if a shard of this node has synced within the last second. Thread-safe. */
     default boolean hasRecentSyncs() {
         return false;
     }
 
-    /** Counts nothing. */
+    /** Returns an instance that counts nothing. */
     static LogMetrics none() {
         return new LogMetrics() {};
     }

@@ -20,10 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What differs for a partition that follows another cluster.
+ * The special rules for a partition that mirrors another cluster.
  *
- * <p>Its leader records no epoch of its own in the log. Every replica so holds a prefix of the source's log with the source's epochs, and followers find
- * divergence by these. A follower that has led before may know an epoch that its leader has not copied yet.
+ * <p>Its leader records no epoch of its own in the log. Every replica thus holds a prefix of the source's log with the
+ * source's epochs, and followers find divergence by these. A follower that has led before may know an epoch that its
+ * leader has not copied yet.
  */
 final class MirroredLogs {
     private static final Logger LOG = LoggerFactory.getLogger(MirroredLogs.class);
@@ -43,7 +44,10 @@ final class MirroredLogs {
 
     private MirroredLogs() {}
 
-    /** For an append of the mirror, or to a mirrored partition: the result if it must not reach the log; else null. */
+    /**
+     * Checks an append of the mirror, or to a mirrored partition. Returns its result if it must not reach the log, or
+     * else null.
+     */
     static Append.@Nullable Result keepsOut(HostedPartition partition, Append request, Append.Part part, long nowMs) {
         if (request.origin() == Append.Origin.MIRROR) {
             if (!partition.isMirrored()) {
@@ -60,7 +64,10 @@ final class MirroredLogs {
         return MirrorState.of(partition.topic()).filter(MirrorState::isRestore).isPresent() ? RESTORING : READ_ONLY;
     }
 
-    /** Where an epoch ends for a fetch. A replica that is ahead by an epoch truncates; it must not take that for having nothing in common. */
+    /**
+     * Returns the end of an epoch for a fetch. A replica that is ahead by an epoch must truncate, not discard its whole
+     * log.
+     */
     static EpochEnd endForFetch(HostedPartition partition, Read.Part part) {
         PartitionLog log = partition.log();
         boolean isAhead = partition.isMirrored()
@@ -69,7 +76,10 @@ final class MirroredLogs {
         return log.epochEnd(isAhead ? log.latestEpoch() : part.lastFetchedEpoch());
     }
 
-    /** Where an epoch ends for a consumer, which may come from the source with a position that is not copied yet. */
+    /**
+     * Returns the end of an epoch for a consumer, which may come from the source with a position that is not copied
+     * yet.
+     */
     static EpochEnd endForConsumer(HostedPartition partition, int epoch) {
         return partition.isMirrored() && epoch >= Math.max(0, partition.log().latestEpoch())
                 ? new EpochEnd(epoch, Long.MAX_VALUE)

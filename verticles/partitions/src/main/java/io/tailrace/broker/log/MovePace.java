@@ -6,8 +6,8 @@ import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.replication.TokenBucket;
 
 /**
- * How fast the shards of a node, together, copy logs between its directories: as {@code kafka-reassign-partitions.sh --replica-alter-log-dirs-throttle}
- * sets it. Safe from any thread.
+ * Limits the total rate at which the shards copy logs between directories, as set by {@code
+ * kafka-reassign-partitions.sh --replica-alter-log-dirs-throttle}. Thread-safe.
  */
 public final class MovePace {
 
@@ -23,7 +23,7 @@ public final class MovePace {
         this.nodeId = nodeId;
     }
 
-    /** When the next piece may be copied; {@code nowMs} if at once. */
+    /** Returns the time at which the next piece may be copied, which may be {@code nowMs}. */
     synchronized long openAtMs(ClusterImage image, long nowMs) {
         String own = image.configs(ConfigTarget.broker(nodeId)).get(RATE);
         String rate =
@@ -39,7 +39,7 @@ public final class MovePace {
         return bucket.openAtMs(nowMs);
     }
 
-    /** How much to copy at a time: at most a second's worth. */
+    /** Returns the size of a piece, which is at most the bytes of one second. */
     synchronized long pieceBytes() {
         return pieceBytes;
     }

@@ -6,17 +6,18 @@ import io.tailrace.log.ShardLogConfig;
 import java.lang.management.ManagementFactory;
 
 /**
- * How many of the process's file descriptors each shard may keep for segments and indexes between uses: together a quarter of what the system
- * allows, since connections need theirs. With too few, a producer that spreads over many partitions has a file opened and closed for every batch.
+ * Computes how many segment and index files each shard keeps open. Together they take a quarter of the process's limit,
+ * because connections need descriptors too. With too few, a producer that writes to many partitions causes a file to be
+ * opened and closed for every batch.
  */
 public final class OpenFileShare {
 
-    /** Beyond it an open file's memory in the kernel costs more than opening it again. */
-    private static final int MOST = 8_192;
+    /** Beyond this number, the kernel's memory for open files costs more than reopening them. */
+    private static final int MAX_FILES = 8_192;
 
     private OpenFileShare() {}
 
-    /** @param shards how many there are on the node, 1 or more */
+    /** @param shards the number of shards on the node, at least 1 */
     public static int ofShard(int shards) {
         long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? system.getMaxFileDescriptorCount()
@@ -24,8 +25,8 @@ public final class OpenFileShare {
         return ofShard(limit, shards);
     }
 
-    /** @param limit descriptors the process may have; negative if that is unknown */
+    /** @param limit the process's limit of file descriptors; negative if it is unknown */
     static int ofShard(long limit, int shards) {
-        return Math.clamp(limit / 4 / shards, ShardLogConfig.DEFAULT_MAX_OPEN_FILES, MOST);
+        return Math.clamp(limit / 4 / shards, ShardLogConfig.DEFAULT_MAX_OPEN_FILES, MAX_FILES);
     }
 }

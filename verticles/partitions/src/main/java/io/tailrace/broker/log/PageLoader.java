@@ -28,7 +28,7 @@ final class PageLoader {
     private final ScheduledExecutorService thread;
     private final SyncPriority priority;
 
-    /** The loader's thread only. */
+    /** Confined to the loader's thread. */
     private long pauseEndNanos = System.nanoTime();
 
     PageLoader(int shard, SyncPriority priority) {

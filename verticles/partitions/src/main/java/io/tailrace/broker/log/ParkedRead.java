@@ -6,7 +6,7 @@ import io.tailrace.cluster.bus.Read;
 import io.tailrace.cluster.replication.FollowerSession;
 import org.jspecify.annotations.Nullable;
 
-/** A read that waits for bytes, at every partition it names. */
+/** A read that waits for records at each of its partitions. */
 final class ParkedRead extends DeadlineWheel.Deadline {
 
     private final ParkedReads host;
@@ -14,18 +14,18 @@ final class ParkedRead extends DeadlineWheel.Deadline {
     private final Read request;
     private final @Nullable HostedPartition[] partitions;
 
-    /** Null unless a follower reads in one. */
+    /** Null unless a follower reads in a fetch session. */
     private final @Nullable FollowerSession<ParkedReads.Kept> session;
 
-    /** Where it waits, by partition. */
+    /** The wait list of each partition. */
     private final WaitList[] lists;
 
-    /** Its place in each list; kept by {@link WaitList}. */
+    /** The index in each wait list; maintained by {@link WaitList}. */
     private final int[] places;
 
     /**
-     * @param partitions null for those that were never written
-     * @param session in which a follower reads; null for other readers
+     * @param partitions null for each partition that has no log yet
+     * @param session a follower's fetch session; null for other readers
      */
     ParkedRead(
             ParkedReads host,

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The long polls of a shard: fetches that wait for bytes, until there are enough or their time is over. */
+/** Holds the long polls of a shard: fetches that wait for enough bytes or for their deadline. */
 final class ParkedReads {
 
     private final Replies replies;
@@ -29,19 +29,21 @@ final class ParkedReads {
     private final ColdReads reader;
     private final boolean followersServe;
 
-    /** A position that a follower sent in its session, to be answered now. */
+    /** A position that a follower sent earlier in its session, and that now needs a response. */
     record Kept(HostedPartition partition, Read.Part part) {}
 
-    /** Reads that share a gate with other shards and may be released from there. */
+    /** The parked reads by their gate, through which other shards can release them. */
     private final Map<ReadGate, ParkedRead> byGate = new HashMap<>();
 
     private final FollowerSessions<Kept> sessions = new FollowerSessions<>();
     private final Map<FollowerSession<Kept>, ParkedRead> bySession = new HashMap<>();
 
-    /** Reads in sessions that are answered when the turn ends: until then there may be more for them. */
+    /**
+     * The reads in sessions that are answered at the end of the turn, because the turn may add more records for them.
+     */
     private final Set<ParkedRead> due = new LinkedHashSet<>();
 
-    /** @param followersServe whether followers have to hear of the high watermark at once, since consumers read from them */
+    /** @param followersServe true if consumers read from followers, which then need each new high watermark at once */
     ParkedReads(Replies replies, DeadlineWheel deadlines, ColdReads reader, boolean followersServe) {
         this.replies = replies;
         this.deadlines = deadlines;
@@ -49,17 +51,20 @@ final class ParkedReads {
         this.followersServe = followersServe;
     }
 
-    /** The session in which a follower reads; null if it is not known here. */
+    /** Returns a follower's fetch session, or null if it is unknown here. */
     @Nullable
     FollowerSession<Kept> session(Read.Follower follower, FetchNumber fetch) {
         return sessions.fetched(follower.nodeId(), follower.brokerEpoch(), fetch);
     }
 
-    /** A partition with a kept position has news for a follower. It goes out with the session's waiting read, or the next one. */
+    /**
+     * Queues a response for a follower's kept position. It is sent with the session's waiting read, or with the next
+     * one.
+     */
     void onNews(HostedPartition partition, LeaderEffect.Answer<?> answer) {
         FollowerSession<Kept> session = sessions.of(answer.followerId());
         if (session == null || session != answer.session()) {
-            return; // it sends all positions in its new session
+            return; // the follower sends all positions in its new session
         }
         FetchPosition position = answer.position();
         session.add(new Kept(
@@ -78,7 +83,7 @@ final class ParkedReads {
         }
     }
 
-    /** Answers the followers for which this turn has brought something. */
+    /** Answers the followers that have got new data in this turn. */
     void endTurn() {
         while (!due.isEmpty()) {
             ParkedRead parked = due.iterator().next();
@@ -101,7 +106,7 @@ final class ParkedReads {
         deadlines.add(parked, parked.request().deadlineMs());
     }
 
-    /** Answers a parked read with what there is. */
+    /** Answers a parked read with the available records. */
     void complete(ParkedRead parked) {
         parked.unpark();
         byGate.remove(parked.request().gate());
@@ -131,7 +136,7 @@ final class ParkedReads {
         replies.reply(call, ReleaseRead.Reply.DONE);
     }
 
-    /** Readers of the partition can see {@code bytes} more. */
+    /** Call this when {@code bytes} more have become visible to the partition's readers. */
     void onVisible(HostedPartition partition, long bytes) {
         WaitList waiting = partition.readers();
         boolean stableMoved = waiting.size() > 0 && partition.stableOffsetMoved();
@@ -140,19 +145,19 @@ final class ParkedReads {
             Read request = parked.request();
             boolean sees =
                     switch (request.isolation()) {
-                        case LOG_END -> followersServe; // else the response at the time of the write was enough
+                        case LOG_END -> followersServe; // otherwise the response after the write was enough
                         case READ_UNCOMMITTED -> true;
                         case READ_COMMITTED -> stableMoved;
                     };
             if (sees && request.isolation() == Isolation.LOG_END) {
                 answerFollower(parked);
             } else if (sees && request.gate().add(bytes)) {
-                complete(parked); // its place is taken by one already looked at
+                complete(parked); // a read that was already visited takes its place
             }
         }
     }
 
-    /** Followers of the partition have something to copy. */
+    /** Wakes the followers that wait at the partition. */
     void onWritten(HostedPartition partition) {
         WaitList waiting = partition.readers();
         for (int place = waiting.size() - 1; place >= 0; place = Math.min(place, waiting.size()) - 1) {
@@ -172,13 +177,13 @@ final class ParkedReads {
         }
     }
 
-    /** Answers the followers that wait for news, at no partition in particular: the shard stops. */
+    /** Answers all waiting fetch sessions, because the shard stops. */
     void endSessions() {
         due.addAll(bySession.values());
         endTurn();
     }
 
-    /** Answers every read that waits at a partition: it will not get anything from there any more. */
+    /** Answers every read that waits at a partition, because no more records will arrive there. */
     void wake(WaitList waiting) {
         while (waiting.size() > 0) {
             ParkedRead parked = waiting.read(waiting.size() - 1);

@@ -31,7 +31,7 @@ final class Reads {
     private final ReplicaWindows windows;
     private final boolean followersServe;
 
-    /** @param followersServe whether followers have to hear of the high watermark at once, since consumers read from them */
+    /** @param followersServe true if consumers read from followers, which then need each new high watermark at once */
     Reads(
             Replies replies,
             LeaderHost leaders,
@@ -89,7 +89,7 @@ final class Reads {
                 urgent = true;
             } else if (partition != null) {
                 if (request.follower() != null) {
-                    takeIn(request.follower(), session, partition, part, nowMs);
+                    onFollowerFetch(request.follower(), session, partition, part, nowMs);
                     if (session != null
                             && partition.leader().keeps(request.follower().nodeId())) {
                         continue;
@@ -105,7 +105,7 @@ final class Reads {
             verdicts[left++] = verdict;
         }
         Read read = session == null ? request : request.of(parts);
-        @Nullable HostedPartition[] ofRead = left == count ? hosted : Arrays.copyOf(hosted, left);
+        @Nullable HostedPartition[] remaining = left == count ? hosted : Arrays.copyOf(hosted, left);
         if (request.follower() != null && !urgent && availableBytes == 0) {
             windows.idle(request.follower().nodeId());
         }
@@ -113,13 +113,13 @@ final class Reads {
             request.gate().open();
         }
         if (request.gate().add(availableBytes) || nowMs >= request.deadlineMs()) {
-            parked.answerNow(call, read, ofRead, verdicts);
+            parked.answerNow(call, read, remaining, verdicts);
         } else {
-            parked.park(new ParkedRead(parked, call, read, ofRead, partitions, session));
+            parked.park(new ParkedRead(parked, call, read, remaining, partitions, session));
         }
     }
 
-    /** A follower's fetch creates the log, since the leader has to count it; a consumer's does not. */
+    /** A follower's fetch creates the log, because the leader must track its position. A consumer's does not. */
     private static @Nullable HostedPartition find(
             HostedPartitions partitions, Read request, Read.Part part, long nowMs) {
         return request.follower() == null
@@ -127,8 +127,8 @@ final class Reads {
                 : partitions.findOrCreate(part.partition(), nowMs);
     }
 
-    /** Takes in how much a follower has written and synced. */
-    private void takeIn(
+    /** Passes a follower's written and synced offsets to the leader's machine. */
+    private void onFollowerFetch(
             Read.Follower follower,
             @Nullable FollowerSession<ParkedReads.Kept> session,
             HostedPartition partition,
@@ -151,12 +151,12 @@ final class Reads {
                 nowMs);
     }
 
-    /** Whether there is something that a follower must hear at once. */
+    /** Returns true if the follower needs a response at once, even without records. */
     private boolean isNewsTo(Read.Follower follower, HostedPartition partition, Read.Part part) {
         return (followersServe && partition.isNewsTo(follower.nodeId())) || startsLater(partition, part);
     }
 
-    /** What was deleted here is to be deleted there, and a request may wait for it. */
+    /** Returns true if the follower must advance its log start. A DeleteRecords request may be waiting for that. */
     private static boolean startsLater(HostedPartition partition, Read.Part part) {
         return part.logStartOffset() < partition.log().logStartOffset();
     }

@@ -17,7 +17,7 @@ final class RecentWrites {
         private long startOffset;
         private long previousStartOffset;
 
-        /** The pages of the partition were released. */
+        /** Call this when the partition's pages were released. */
         void clear() {
             generation = -2;
         }

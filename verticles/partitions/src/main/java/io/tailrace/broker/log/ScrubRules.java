@@ -2,9 +2,9 @@
 package io.tailrace.broker.log;
 
 /**
- * How a node looks for rot.
+ * The settings of the scrub, which checks logs for corruption.
  *
- * @param intervalMs how long it rests when all has been looked at
- * @param maxBytesPerSecond the most that is read in a second
+ * @param intervalMs the pause between two rounds
+ * @param maxBytesPerSecond the maximum read rate
  */
 public record ScrubRules(long intervalMs, long maxBytesPerSecond) {}

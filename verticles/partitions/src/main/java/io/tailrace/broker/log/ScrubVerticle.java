@@ -33,19 +33,19 @@ public final class ScrubVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ScrubVerticle.class);
 
-    /** After a start there is other work. */
-    private static final long FIRST_REST_MS = 300_000;
+    /** The first round waits this long, because a starting node has more urgent reads. */
+    private static final long INITIAL_DELAY_MS = 300_000;
 
-    /** What is read at a time. */
+    /** The bytes that are read between two pauses. */
     private static final long TURN_BYTES = 1 << 20;
 
-    /** Longer than a cut or an exchange of segments takes. */
-    private static final long SECOND_LOOK_MS = 1_000;
+    /** The delay before damage is checked again. It exceeds the time of a truncation or a segment swap. */
+    private static final long RECHECK_DELAY_MS = 1_000;
 
     /** @param home the log directory */
     private record Found(PartitionKey partition, String home) {
 
-        /** Made when it is needed: a round may last for days, over ten thousands of logs. */
+        /** Builds the path on demand, because a round may hold tens of thousands of logs for days. */
         Path directory() {
             return Path.of(home).resolve(partition.topicPartition().toString());
         }
@@ -69,7 +69,7 @@ public final class ScrubVerticle extends VerticleBase {
         this.rules = rules;
     }
 
-    /** How it is to be deployed: with one thread, which may block. */
+    /** Returns the options with which this verticle must be deployed: one thread, which may block. */
     public static DeploymentOptions options() {
         return new DeploymentOptions()
                 .setThreadingModel(ThreadingModel.WORKER)
@@ -79,13 +79,13 @@ public final class ScrubVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        later(Math.min(FIRST_REST_MS, rules.intervalMs()), this::look);
+        schedule(Math.min(INITIAL_DELAY_MS, rules.intervalMs()), this::startRound);
         return Future.succeededFuture();
     }
 
-    private void later(long delayMs, Runnable work) {
+    private void schedule(long delayMs, Runnable work) {
         if (!stopping) {
-            vertx.setTimer(Math.max(1, delayMs), rang -> {
+            vertx.setTimer(Math.max(1, delayMs), timer -> {
                 if (!stopping) {
                     work.run();
                 }
@@ -93,12 +93,12 @@ public final class ScrubVerticle extends VerticleBase {
         }
     }
 
-    private void look() {
-        List<Future<DescribePartitions.Reply>> asked = bus.askAll(new DescribePartitions());
-        pending.await(Future.join(asked)).onComplete(answered -> {
+    private void startRound() {
+        List<Future<DescribePartitions.Reply>> replies = bus.askAll(new DescribePartitions());
+        pending.await(Future.join(replies)).onComplete(answered -> {
             roundBytes = 0;
             roundLogs = 0;
-            asked.stream()
+            replies.stream()
                     .filter(Future::succeeded)
                     .flatMap(reply -> reply.result().partitions().stream())
                     .map(it -> new Found(it.key(), it.directory()))
@@ -113,15 +113,15 @@ public final class ScrubVerticle extends VerticleBase {
             return;
         }
         if (found == null) {
-            LOG.debug("scrub: {} bytes of closed segments in {} logs were looked at", roundBytes, roundLogs);
-            later(rules.intervalMs(), this::look);
+            LOG.debug("scrub: {} bytes of closed segments in {} logs were checked", roundBytes, roundLogs);
+            schedule(rules.intervalMs(), this::startRound);
             return;
         }
         roundLogs++;
         begin(found, Optional.empty());
     }
 
-    /** @param known what a first look has found */
+    /** @param known the damage that the first check has found */
     private void begin(Found found, Optional<Damage> known) {
         try {
             LogScrub begun = new LogScrub(disk, found.directory());
@@ -151,7 +151,7 @@ public final class ScrubVerticle extends VerticleBase {
             scrub = null;
             finish(begun.damage(), found, known, pauseMs);
         } else {
-            later(pauseMs, () -> work(begun, found, known));
+            schedule(pauseMs, () -> work(begun, found, known));
         }
     }
 
@@ -159,11 +159,11 @@ public final class ScrubVerticle extends VerticleBase {
         if (LogScrub.isSame(known, damage)) {
             report(found, damage.orElseThrow());
         } else if (damage.isPresent() && known.isEmpty()) {
-            later(pauseMs + SECOND_LOOK_MS, () -> begin(found, damage));
+            schedule(pauseMs + RECHECK_DELAY_MS, () -> begin(found, damage));
             return;
         }
         if (pauseMs > 0) {
-            later(pauseMs, this::next);
+            schedule(pauseMs, this::next);
         } else {
             context.runOnContext(on -> next());
         }

@@ -7,13 +7,14 @@ import io.tailrace.log.producer.ProducerLimits;
 /**
  * The configuration of log shards.
  *
- * @param maxOpenFiles segment and index files that each shard keeps open between uses
- * @param maxLogsInMemory for so many logs of each shard there is memory
- * @param minFreeBytes with less free in a log directory, producers are refused retriably
- * @param retentionCheckMs how often old segments are looked for
- * @param producerIdExpirationMs a partition forgets a producer that is silent for so long
- * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that was not caught up for so long is out of sync
- * @param followersServe whether consumers read from followers (KIP-392), which then get each new high watermark at once
+ * @param maxOpenFiles the number of segment and index files that each shard keeps open
+ * @param maxLogsInMemory the number of logs that each shard keeps in memory
+ * @param minFreeBytes with less free space in a log directory, producers get a retriable error
+ * @param retentionCheckMs how often to check for old segments
+ * @param producerIdExpirationMs a partition forgets a producer that is idle for this long
+ * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that was not caught up for this long is out of
+ *     sync
+ * @param followersServe true if consumers read from followers (KIP-392), which then get each new high watermark at once
  */
 public record ShardRules(
         int nodeId,

@@ -11,10 +11,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A few threads that sync files beside the one that has a ticket in hand. They do nothing but wait for the disk, and go when there was nothing
- * to do for a while. What waits in their queue is bounded by the tickets that are out, two for each shard.
- *
- * <p>Safe from any thread.
+ * A few threads that sync files in parallel with the thread that holds a ticket. They only wait for the disk, and end
+ * when they are idle. Their queue is bounded, because each shard has at most two tickets in flight. Thread-safe.
  */
 final class SyncHelpers implements SyncTicket.Spread {
 
@@ -61,7 +59,7 @@ final class SyncHelpers implements SyncTicket.Spread {
         }
     }
 
-    /** Files that are being synced cannot be let go of. */
+    /** Ignores interrupts, because files must stay open while they are synced. */
     private static void awaitUninterruptibly(CountDownLatch left) {
         boolean interrupted = false;
         while (true) {

@@ -11,12 +11,12 @@ public record SyncPriority(LogMetrics metrics) {
     /** A faster step came from the page cache, or from a disk that is far from its limit. */
     private static final long SLOW_STEP_NANOS = 1_000_000;
 
-    /** The pause is this part of the step's time. */
+    /** The pause is the step's duration divided by this number. */
     private static final int PAUSE_DIVISOR = 4;
 
     private static final long MAX_PAUSE_NANOS = 50_000_000;
 
-    /** Returns the pause after a step of that duration. Any thread. */
+    /** Returns the pause after a step of that duration. Thread-safe. */
     long pauseNanos(long stepNanos) {
         return stepNanos > SLOW_STEP_NANOS && metrics.hasRecentSyncs()
                 ? Math.min(MAX_PAUSE_NANOS, stepNanos / PAUSE_DIVISOR)

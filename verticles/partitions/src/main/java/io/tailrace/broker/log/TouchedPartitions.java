@@ -4,7 +4,7 @@ package io.tailrace.broker.log;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The partitions that the current turn has written to, or that need a sync: the end of the turn takes them. */
+/** Collects the partitions that the current turn has appended to, or that need a sync. */
 final class TouchedPartitions {
 
     private final List<HostedPartition> touched = new ArrayList<>();
@@ -15,7 +15,7 @@ final class TouchedPartitions {
         this.recent = recent;
     }
 
-    /** Has the partition written and synced with this turn. */
+    /** Schedules the partition for the write and the sync of this turn. */
     void add(HostedPartition partition, int bytes) {
         if (bytes > 0) {
             recent.written(partition.tail(), partition.log().logEndOffset(), bytes); // the batches are only staged
@@ -25,11 +25,11 @@ final class TouchedPartitions {
         }
     }
 
-    /** Those added since the last call. */
+    /** Returns the partitions that were added since the last call. */
     List<HostedPartition> take() {
-        List<HostedPartition> mine = new ArrayList<>(touched);
+        List<HostedPartition> taken = new ArrayList<>(touched);
         touched.forEach(HostedPartition::untouch);
         touched.clear();
-        return mine;
+        return taken;
     }
 }

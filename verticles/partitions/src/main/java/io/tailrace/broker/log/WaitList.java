@@ -4,7 +4,8 @@ package io.tailrace.broker.log;
 import java.util.Arrays;
 
 /**
- * The reads that wait at one partition. Adding and removing cost the same however many wait: a removed read's place is taken by the last one.
+ * The reads that wait at one partition. Adding and removing take constant time, because the last read takes the place
+ * of a removed one.
  */
 final class WaitList {
 

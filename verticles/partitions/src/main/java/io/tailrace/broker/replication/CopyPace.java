@@ -14,17 +14,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What this node copies no faster than it may: replicas that move here at {@value ScalingNodes#RATE_KEY}, and at the rate that an operator sets for a move
- * (KIP-73); what was corrupt and is copied anew at the rate of the scrub ({@code log.scrub.io.max.bytes.per.second}). What is in sync is never held back.
+ * Limits the rate at which this node copies replicas that are not in sync. Replicas that move here are limited by
+ * {@value ScalingNodes#RATE_KEY}, and by an operator's throttle (KIP-73). Corrupt logs are copied again at the rate of
+ * the scrub ({@code log.scrub.io.max.bytes.per.second}). In-sync replicas are never throttled.
  *
- * <p>Shared by the fetchers of a node; on their context.
+ * <p>The fetchers of a node share one instance, on their context.
  */
 final class CopyPace {
 
-    /** A piece of a move is what the rate allows in 10 ms. */
+    /** A piece of a move has the bytes that the rate allows in 10 ms. */
     private static final int PIECES_PER_SECOND = 100;
 
-    private static final long LEAST_PIECE_BYTES = 128 << 10;
+    private static final long MIN_PIECE_BYTES = 128 << 10;
 
     private final int nodeId;
     private final ReplicationThrottle throttle;
@@ -36,8 +37,8 @@ final class CopyPace {
     private ClusterImage image = ClusterImage.empty("");
 
     /**
-     * @param mendingBytesPerSecond for logs that were corrupt
-     * @param moveBytesPerSecond for replicas that move here, unless another rate is set at run time; 0 for no limit
+     * @param mendingBytesPerSecond the rate for logs that were corrupt
+     * @param moveBytesPerSecond the rate for replicas that move here, unless another is set at run time; 0 for no limit
      */
     CopyPace(int nodeId, long mendingBytesPerSecond, long moveBytesPerSecond, long nowMs) {
         this.nodeId = nodeId;
@@ -47,7 +48,7 @@ final class CopyPace {
         mending.rate(mendingBytesPerSecond, nowMs);
     }
 
-    @SuppressWarnings("ReferenceEquality") // images share what did not change
+    @SuppressWarnings("ReferenceEquality") // images share unchanged objects
     void follow(ClusterImage newest, long nowMs) {
         image = newest;
         throttle.follow(newest, nowMs);
@@ -60,7 +61,7 @@ final class CopyPace {
     }
 
     private void moveAt(long bytesPerSecond, long nowMs) {
-        pieceBytes = Math.max(LEAST_PIECE_BYTES, bytesPerSecond / PIECES_PER_SECOND);
+        pieceBytes = Math.max(MIN_PIECE_BYTES, bytesPerSecond / PIECES_PER_SECOND);
         if (bytesPerSecond <= 0) {
             moving = new TokenBucket();
         } else {
@@ -68,7 +69,7 @@ final class CopyPace {
         }
     }
 
-    /** When the rate for moves allows the next piece ({@link MovePieces}). */
+    /** Returns the time at which the rate for moves allows the next piece ({@link MovePieces}). */
     long nextMoveAtMs(long nowMs) {
         return moving.openAtMs(nowMs);
     }
@@ -77,21 +78,21 @@ final class CopyPace {
         return pieceBytes;
     }
 
-    /** When {@link #holdsBack} holds nothing back any more; {@code nowMs} if it holds nothing back now. */
+    /** Returns the time from which {@link #holdsBack} is false for all partitions, which may be {@code nowMs}. */
     long openAtMs(long nowMs) {
         return Math.max(throttle.openAtMs(nowMs), mending.openAtMs(nowMs));
     }
 
-    /** Whether the operator's throttle or the rate of the scrub forbids fetching this partition now. */
+    /** Returns true if the operator's throttle or the scrub's rate forbids fetching this partition now. */
     boolean holdsBack(FollowerTurn.Position position, long nowMs) {
         return (position.mending() && mending.openAtMs(nowMs) > nowMs)
                 || (throttle.openAtMs(nowMs) > nowMs && isThrottled(position.partition()));
     }
 
     /**
-     * This came.
+     * Charges the bytes of a response to the rates.
      *
-     * @param positions that were asked for with the last fetch: no others are copied anew
+     * @param positions the positions of the fetch, which say if a log is copied again
      */
     void passed(List<FollowerTurn.Position> positions, List<FollowerTurn.Answer> answers, long nowMs) {
         Set<PartitionKey> copiedAnew = positions.stream()
@@ -112,7 +113,10 @@ final class CopyPace {
         moving.take(moved, nowMs);
     }
 
-    /** Whether a reassignment adds the partition here, and it is not in sync yet. False while moves have no limit. */
+    /**
+     * Returns true if a reassignment adds the partition here, and it is not in sync yet. Returns false while moves have
+     * no limit.
+     */
     boolean isMoving(PartitionKey partition) {
         return moving.isLimited()
                 && image.topic(partition.topicId())

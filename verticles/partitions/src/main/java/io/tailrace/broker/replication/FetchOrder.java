@@ -16,10 +16,10 @@ import java.util.Set;
  */
 final class FetchOrder {
 
-    /** The partitions that have got records and may have more to copy, the last one last. */
+    /** The partitions that have received records and may have more to copy, the most recent last. */
     private final Set<PartitionKey> served = new LinkedHashSet<>();
 
-    /** The same positions, in the order in which they are to be asked. */
+    /** Returns the positions in the order in which the fetch must list them. */
     List<FollowerTurn.Position> of(List<FollowerTurn.Position> positions) {
         if (served.isEmpty()) {
             return positions;
@@ -38,7 +38,7 @@ final class FetchOrder {
         return ordered;
     }
 
-    /** What came for the last fetch. */
+    /** Records which partitions have received records in a response. */
     void answered(List<FollowerTurn.Answer> answers) {
         for (FollowerTurn.Answer answer : answers) {
             if (answer.records().hasRemaining()) {

@@ -11,7 +11,10 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connection of one follower: passes its fetches to the server, and the responses back. One event loop. */
+/**
+ * The leader's end of one follower's connection. It passes fetches to the server, and responses back. Confined to one
+ * event loop.
+ */
 final class FollowerLink implements ReplicaLink.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
@@ -25,18 +28,18 @@ final class FollowerLink implements ReplicaLink.Owner {
     /** The owner of the connections. */
     interface Keeper {
 
-        /** The first fetch of a connection identifies the follower. */
+        /** Called at the first fetch of a connection, which identifies the follower. */
         void cameFrom(int followerId, FollowerLink link);
 
         void gone(FollowerLink link);
     }
 
-    private static final int NOBODY = -1;
+    private static final int UNKNOWN_FOLLOWER = -1;
 
     private final Server server;
     private final Keeper keeper;
     private final ReplicaLink link;
-    private int followerId = NOBODY;
+    private int followerId = UNKNOWN_FOLLOWER;
     private boolean ended;
 
     FollowerLink(ChannelHandlerContext stream, Server server, Keeper keeper) {
@@ -47,14 +50,14 @@ final class FollowerLink implements ReplicaLink.Owner {
 
     @Override
     public void take(ReplicaMessage message, ByteBuf frame) {
-        frame.release(); // what followers say has no records
+        frame.release(); // a follower's messages have no records
         if (ended) {
             link.close();
             return;
         }
         switch (message) {
             case ReplicaMessage.Fetch fetch -> {
-                if (followerId == NOBODY) {
+                if (followerId == UNKNOWN_FOLLOWER) {
                     followerId = fetch.followerId();
                     keeper.cameFrom(followerId, this);
                 }
@@ -62,7 +65,8 @@ final class FollowerLink implements ReplicaLink.Owner {
             }
             case ReplicaMessage.Release release ->
                 server.context().runOnContext(arrived -> server.releases().accept(release));
-            case ReplicaMessage.Fetched stray -> throw new IllegalArgumentException("an answer that nobody waits for");
+            case ReplicaMessage.Fetched stray ->
+                throw new IllegalArgumentException("unexpected response from a follower");
         }
     }
 
@@ -78,12 +82,12 @@ final class FollowerLink implements ReplicaLink.Owner {
         keeper.gone(this);
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     void close() {
         link.close();
     }
 
-    /** Accepts no more fetches; a further one closes the connection. Any thread. */
+    /** Accepts no more fetches; a further one closes the connection. Thread-safe. */
     Future<Void> end() {
         return link.run(() -> ended = true);
     }

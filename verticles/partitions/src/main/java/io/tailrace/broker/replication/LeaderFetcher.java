@@ -18,39 +18,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies all partitions that this node follows at one leader, in rounds. The shards return their positions when the last records are on disk.
- * One fetch carries all positions, and the response goes back to the shards. A position is not repeated until it has a response
- * ({@link CopySession}), so an idle pair of nodes exchanges empty messages.
+ * Copies all partitions that this node follows at one leader, in rounds. The shards return their positions when the
+ * last records are on disk. One fetch carries all positions, and the response goes back to the shards. A position is
+ * not repeated until it has a response ({@link CopySession}), so an idle pair of nodes exchanges empty messages.
  *
- * <p>One fetch is under way at a time, so a slow disk here slows the leader's responses. At most one response is in memory, until all shards
- * are done with it.
+ * <p>At most one fetch is in flight, so a slow disk here slows the leader's responses. At most one response is in
+ * memory, until all shards are done with it.
  *
- * <p>When there is nothing to ask it sleeps, until a pause that an error brought is over, or {@link #nudge}.
+ * <p>Without positions the fetcher sleeps, until a partition's backoff ends or {@link #nudge} is called.
  */
 final class LeaderFetcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFetcher.class);
 
-    /** Kafka's {@code replica.fetch.wait.max.ms}: what a leader has committed is known here this long after the last record. */
+    /**
+     * Kafka's {@code replica.fetch.wait.max.ms}. A follower learns the high watermark this long after the last record.
+     */
     private static final int MAX_WAIT_MS = 500;
 
-    /** How long a leader may wait that had nothing new the last time. */
+    /** The leader's maximum wait after an empty response. */
     private static final int IDLE_WAIT_MS = 2_000;
 
     /**
-     * How long a leader may wait if it knows all positions and responds to each change at once. An idle pair of nodes exchanges two messages in
-     * this time. All these waits end at the same moments ({@link Metronome}).
+     * The leader's maximum wait if it knows all positions and responds to each change at once. An idle pair of nodes
+     * exchanges two messages in this time. All these waits end at the same moments ({@link Metronome}).
      */
     private static final int QUIET_WAIT_MS = 10_000;
 
-    /** Without a session each message names all partitions: with more of them than this for each ms of {@link #IDLE_WAIT_MS}, idle nodes exchange fewer. */
+    /**
+     * Without a session each message lists all partitions, so an idle fetch waits at least 1 ms for this many of them.
+     */
     private static final int PARTITIONS_PER_MS = 4;
 
     /** A fetch fails if the leader sends nothing for this long after its wait. */
     private static final long SILENCE_TIMEOUT_MS = 2_000;
 
     private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
-    private static final Runnable NOTHING_HELD = () -> {};
+    private static final Runnable NO_RESPONSE = () -> {};
 
     private enum State {
         ASLEEP,
@@ -71,8 +75,8 @@ final class LeaderFetcher {
     private boolean idle;
     private long timerId = -1;
 
-    /** Gives back the memory of the answer that the shards have in hand. */
-    private Runnable held = NOTHING_HELD;
+    /** Releases the buffer of the response that the shards are processing. */
+    private Runnable held = NO_RESPONSE;
 
     /** @param pace shared by the fetchers of this node, all on one context */
     LeaderFetcher(Vertx vertx, ReplicaPorts ports, int leaderId, CopyPace pace) {
@@ -83,7 +87,7 @@ final class LeaderFetcher {
         this.leaderId = leaderId;
     }
 
-    /** There may be something new to ask. */
+    /** Wakes the fetcher, because the shards may have new positions. */
     void nudge() {
         switch (state) {
             case ASLEEP -> round(List.of(), CopySession.Unanswered.KEPT);
@@ -105,7 +109,7 @@ final class LeaderFetcher {
 
     private void round(List<FollowerTurn.Answer> answers, CopySession.Unanswered unanswered) {
         if (state == State.STOPPED) {
-            giveBack();
+            releaseResponse();
             return;
         }
         state = State.WITH_SHARDS;
@@ -127,16 +131,16 @@ final class LeaderFetcher {
                     .ask(shard, new FollowerTurn(leaderId, byShard.get(shard), unanswered))
                     .otherwise(lost -> new FollowerTurn.Reply(List.of(), System.currentTimeMillis() + MAX_WAIT_MS, 0)));
         }
-        // A shard answers when what it got is written, or will not be.
+        // A shard replies when it has written its records, or has rejected them.
         Future.all(turns)
-                .onComplete(done -> giveBack())
+                .onComplete(done -> releaseResponse())
                 .onSuccess(done -> onPositions(done.list()))
-                .onFailure(bug -> LOG.error("leader={}: copying ended", leaderId, bug));
+                .onFailure(bug -> LOG.error("leader={}: the fetcher has failed", leaderId, bug));
     }
 
-    private void giveBack() {
+    private void releaseResponse() {
         Runnable before = held;
-        held = NOTHING_HELD;
+        held = NO_RESPONSE;
         before.run();
     }
 
@@ -157,7 +161,7 @@ final class LeaderFetcher {
         List<FollowerTurn.Position> selected = pieces.select(positions, nowMs);
         retryAtMs = Math.min(retryAtMs, pieces.dueAtMs(nowMs));
         if (!selected.isEmpty() || keepsAny) {
-            fetchWhatMayBe(selected, keepsAny, retryAtMs, nowMs);
+            fetchUnthrottled(selected, keepsAny, retryAtMs, nowMs);
         } else if (nudged) {
             round(List.of(), CopySession.Unanswered.KEPT);
         } else {
@@ -165,29 +169,29 @@ final class LeaderFetcher {
         }
     }
 
-    /** What is held back has no answer for now, and is asked for after its pause; the rest does not wait for it. */
-    private void fetchWhatMayBe(List<FollowerTurn.Position> positions, boolean keepsAny, long retryAtMs, long nowMs) {
+    /** Fetches the partitions that are not throttled. The others are fetched after their pause. */
+    private void fetchUnthrottled(List<FollowerTurn.Position> positions, boolean keepsAny, long retryAtMs, long nowMs) {
         long openAtMs = pace.openAtMs(nowMs);
         if (openAtMs == nowMs) {
             fetch(positions, List.of(), retryAtMs);
             return;
         }
-        List<FollowerTurn.Position> late = new ArrayList<>();
+        List<FollowerTurn.Position> throttled = new ArrayList<>();
         List<FollowerTurn.Position> free = new ArrayList<>();
-        positions.forEach(it -> (pace.holdsBack(it, nowMs) ? late : free).add(it));
+        positions.forEach(it -> (pace.holdsBack(it, nowMs) ? throttled : free).add(it));
         List<FollowerTurn.Answer> heldBack =
-                late.stream().map(it -> answer(it, null)).toList();
+                throttled.stream().map(it -> answer(it, null)).toList();
         if (free.isEmpty() && !keepsAny) {
             round(heldBack, CopySession.Unanswered.KEPT);
         } else {
-            fetch(free, heldBack, late.isEmpty() ? retryAtMs : Math.min(retryAtMs, openAtMs));
+            fetch(free, heldBack, throttled.isEmpty() ? retryAtMs : Math.min(retryAtMs, openAtMs));
         }
     }
 
     private void sleep(long untilMs) {
         state = State.ASLEEP;
         if (untilMs != Long.MAX_VALUE) {
-            timerId = vertx.setTimer(Math.max(1, untilMs - System.currentTimeMillis()), rang -> {
+            timerId = vertx.setTimer(Math.max(1, untilMs - System.currentTimeMillis()), timer -> {
                 timerId = -1;
                 nudge();
             });
@@ -196,8 +200,8 @@ final class LeaderFetcher {
 
     /**
      * @param toAsk the positions to send
-     * @param heldBack answers to positions that are not asked for
-     * @param retryAtMs when a partition that is not among the positions wants to be, which the leader's patience must not outlast
+     * @param heldBack empty responses for the throttled positions
+     * @param retryAtMs the time at which another partition becomes ready; the leader's wait must end by then
      */
     private void fetch(List<FollowerTurn.Position> toAsk, List<FollowerTurn.Answer> heldBack, long retryAtMs) {
         state = State.WITH_LEADER;
@@ -227,7 +231,7 @@ final class LeaderFetcher {
                 ReplicaMessage.Fetched fetched = done.result().fetched();
                 held = done.result().release();
                 outcome = answers(request, positions, fetched, answers);
-                idle = outcome != CopySession.Outcome.UNKNOWN && hasNothing(fetched);
+                idle = outcome != CopySession.Outcome.UNKNOWN && isEmptyResponse(fetched);
             } else {
                 LOG.debug("leader={}: no answer: {}", leaderId, done.cause().toString());
             }
@@ -241,23 +245,23 @@ final class LeaderFetcher {
     }
 
     private long waitMs(int positions) {
-        long patienceMs = idle ? Math.max(IDLE_WAIT_MS, positions / PARTITIONS_PER_MS) : MAX_WAIT_MS;
-        return Math.max(1, Math.min(patienceMs, ports.replicaLagMaxMs() / 4));
+        long maxWaitMs = idle ? Math.max(IDLE_WAIT_MS, positions / PARTITIONS_PER_MS) : MAX_WAIT_MS;
+        return Math.max(1, Math.min(maxWaitMs, ports.replicaLagMaxMs() / 4));
     }
 
-    /** If the answer is lost that brings the next record, this node must notice while it is still in sync. */
+    /** Stays below the lag limit, so that this node notices a lost response while it is still in sync. */
     private long quietWaitMs() {
         return Metronome.untilNextMs(Math.max(1, Math.min(QUIET_WAIT_MS, ports.replicaLagMaxMs() / 2)));
     }
 
-    private static boolean hasNothing(ReplicaMessage.Fetched fetched) {
+    private static boolean isEmptyResponse(ReplicaMessage.Fetched fetched) {
         return fetched.results().stream()
                 .allMatch(it -> it.answer().error() == Errors.NONE
                         && it.answer().diverging() == null
                         && !it.records().hasRemaining());
     }
 
-    /** Adds what came to {@code answers}; returns what it was worth. */
+    /** Adds the response's results to {@code answers}, and returns its outcome for the session. */
     private CopySession.Outcome answers(
             ReplicaMessage.Fetch request,
             List<FollowerTurn.Position> positions,
@@ -287,7 +291,7 @@ final class LeaderFetcher {
         return fetched.outcome();
     }
 
-    /** @param result null if there is none for now */
+    /** @param result null for a throttled position */
     private static FollowerTurn.Answer answer(FollowerTurn.Position asked, ReplicaMessage.@Nullable Result result) {
         return new FollowerTurn.Answer(
                 asked.partition(),

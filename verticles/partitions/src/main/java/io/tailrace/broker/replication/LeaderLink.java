@@ -45,17 +45,17 @@ final class LeaderLink {
     private final int leaderId;
     private final List<ReplicaMessage> unsent = new ArrayList<>();
     private @Nullable Connection current;
-    private @Nullable Promise<ReplicaTransport.Answer> asked;
+    private @Nullable Promise<ReplicaTransport.Answer> inFlight;
     private boolean dialling;
     private long timerId = -1;
 
     private long extraTimeoutMs;
     private int maxResponseBytes = ReplicaServerVerticle.MAX_BYTES / 4;
 
-    /** When the fetch was sent, or its response last made progress. */
+    /** The time at which the fetch was sent, or its response last made progress. */
     private long activeMs;
 
-    /** When the first byte of the response arrived, or -1. */
+    /** The arrival time of the response's first byte, or -1. */
     private long firstByteMs = -1;
 
     LeaderLink(Vertx vertx, ReplicaStreams streams, int leaderId) {
@@ -65,11 +65,11 @@ final class LeaderLink {
     }
 
     Future<ReplicaTransport.Answer> fetch(ReplicaMessage.Fetch request, long timeoutMs) {
-        if (asked != null) {
-            return Future.failedFuture(new IllegalStateException("a fetch is under way"));
+        if (inFlight != null) {
+            return Future.failedFuture(new IllegalStateException("a fetch is already in flight"));
         }
         Promise<ReplicaTransport.Answer> answer = ((ContextInternal) vertx.getOrCreateContext()).promise();
-        asked = answer;
+        inFlight = answer;
         activeMs = SteadyClock.nowMs();
         firstByteMs = -1;
         watch(timeoutMs + extraTimeoutMs);
@@ -107,9 +107,9 @@ final class LeaderLink {
         }
     }
 
-    /** Of no use but while a fetch waits. */
+    /** Asks the leader to answer the waiting fetch at once. Does nothing if no fetch is in flight. */
     void release(ReplicaMessage.Release release) {
-        if (asked != null) {
+        if (inFlight != null) {
             send(release);
         }
     }
@@ -146,9 +146,9 @@ final class LeaderLink {
     }
 
     private void connected(ChannelHandlerContext stream) {
-        Connection made = new Connection(stream);
-        current = made;
-        unsent.forEach(made.link::send);
+        Connection created = new Connection(stream);
+        current = created;
+        unsent.forEach(created.link::send);
         unsent.clear();
     }
 
@@ -163,14 +163,14 @@ final class LeaderLink {
 
         @Override
         public void take(ReplicaMessage message, ByteBuf frame) {
-            Promise<ReplicaTransport.Answer> answer = asked;
+            Promise<ReplicaTransport.Answer> answer = inFlight;
             if (!isCurrent()) {
                 frame.release();
             } else if (answer == null || !(message instanceof ReplicaMessage.Fetched fetched)) {
                 frame.release();
-                broken(new IOException("node " + leaderId + " says what it was not asked"));
+                broken(new IOException("node " + leaderId + " sent an unexpected message"));
             } else {
-                asked = null;
+                inFlight = null;
                 vertx.cancelTimer(timerId);
                 onResponse(frame.readableBytes());
                 answer.complete(new ReplicaTransport.Answer(fetched, frame::release));
@@ -199,9 +199,9 @@ final class LeaderLink {
 
     private void broken(Throwable cause) {
         Connection open = current;
-        Promise<ReplicaTransport.Answer> answer = asked;
+        Promise<ReplicaTransport.Answer> answer = inFlight;
         current = null;
-        asked = null;
+        inFlight = null;
         unsent.clear();
         vertx.cancelTimer(timerId);
         if (open != null) {

@@ -24,15 +24,15 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * Carries replica messages over connections of their own, one from each follower to each of its leaders, at the cluster port. A connection
- * needs the cluster's secret.
+ * Carries replica messages over dedicated connections to the cluster port, one from each follower to each of its
+ * leaders. A connection needs the cluster's secret.
  *
- * <p>A connection has one fetch under way, so at most one answer waits in memory for a follower that does not read; a follower that dials again has its
- * older connection closed.
+ * <p>A connection has at most one fetch in flight, so at most one response waits in memory for a follower that does not
+ * read. If a follower connects again, its older connection is closed.
  */
 public final class LinkReplicaTransport implements ReplicaTransport {
 
-    /** Streams at the cluster port. */
+    /** Opens and accepts streams at the cluster port. */
     public record Nodes(PeerVerticle peers, IntFunction<Optional<PeerAddress>> addresses) implements ReplicaStreams {
 
         @Override
@@ -93,7 +93,10 @@ public final class LinkReplicaTransport implements ReplicaTransport {
         return Future.succeededFuture(() -> end(server.context()));
     }
 
-    /** @return completes on the context, which is left to what it had: the connections end on their event loops */
+    /**
+     * Stops accepting fetches. The connections do so on their event loops, and the result completes on the given
+     * context.
+     */
     private Future<?> end(Context context) {
         streams.stopAccepting();
         Promise<Void> ended = ((ContextInternal) context).promise();
@@ -112,7 +115,7 @@ public final class LinkReplicaTransport implements ReplicaTransport {
             FollowerLink link = new FollowerLink(stream, server, this);
             open.add(link);
             if (ended) {
-                link.close(); // it came while the others were closed
+                link.close(); // it was accepted during the shutdown
             }
         }
 

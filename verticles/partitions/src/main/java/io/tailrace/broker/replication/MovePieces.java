@@ -23,28 +23,28 @@ final class MovePieces {
     /** A position waits at most this long before the rate is checked again, since the rate can change. */
     private static final long RECHECK_MS = 200;
 
-    /** A fetch may also wait at the leader, which is no reason for a long pause. */
-    private static final long LONGEST_PAUSE_MS = 100;
+    /** Limits the pause after a piece, whose duration may include a wait at the leader. */
+    private static final long MAX_PAUSE_MS = 100;
 
     private final CopyPace pace;
     private final FetchOrder order = new FetchOrder();
     private final Map<PartitionKey, FollowerTurn.Position> waiting = new LinkedHashMap<>();
 
-    /** By moving replica: the high watermark in the leader's last response. */
+    /** The high watermark in the leader's last response, for each moving replica. */
     private final Map<PartitionKey, Long> highWatermarks = new HashMap<>();
 
     private boolean isUnderWay;
     private long beganAtMs;
     private long pauseEndMs;
 
-    /** What the last fetch without a piece brought. */
+    /** The size of the last response without a piece. */
     private int otherBytes;
 
     MovePieces(CopyPace pace) {
         this.pace = pace;
     }
 
-    /** Takes the positions that the shards have now, and returns those of the next fetch. */
+    /** Accepts the shards' current positions, and returns those of the next fetch. */
     List<FollowerTurn.Position> select(List<FollowerTurn.Position> positions, long nowMs) {
         List<FollowerTurn.Position> others = new ArrayList<>(positions.size());
         for (FollowerTurn.Position position : positions) {
@@ -56,7 +56,7 @@ final class MovePieces {
             }
         }
         if (isUnderWay && !others.isEmpty()) {
-            pauseEndMs = nowMs + Math.clamp(nowMs - beganAtMs, 1, LONGEST_PAUSE_MS);
+            pauseEndMs = nowMs + Math.clamp(nowMs - beganAtMs, 1, MAX_PAUSE_MS);
         }
         isUnderWay = dueAtMs(nowMs) <= nowMs;
         if (!isUnderWay) {
@@ -75,27 +75,29 @@ final class MovePieces {
                         < highWatermarks.getOrDefault(position.partition(), Long.MAX_VALUE);
     }
 
-    /** Whether the positions that were selected last begin with moving replicas. The leader fills a response from the front. */
+    /** Returns true if the last selection begins with moving replicas. The leader fills a response from the front. */
     boolean isUnderWay() {
         return isUnderWay;
     }
 
-    /** The limit of a piece. It grows with the other traffic, so that busy producers cannot starve a move. */
+    /**
+     * Returns the size limit of a piece. It grows with the other traffic, so that busy producers cannot starve a move.
+     */
     int maxBytes() {
         return (int) Math.min(ReplicaServerVerticle.MAX_BYTES, Math.max(pace.pieceBytes(), otherBytes));
     }
 
-    /** When to select again; {@code Long.MAX_VALUE} if no position waits. */
+    /** Returns the time of the next selection, or {@code Long.MAX_VALUE} if no position waits. */
     long dueAtMs(long nowMs) {
         if (waiting.isEmpty()) {
             return Long.MAX_VALUE;
         }
         // A clock that was set back must not lengthen the pause.
-        pauseEndMs = Math.min(pauseEndMs, nowMs + LONGEST_PAUSE_MS);
+        pauseEndMs = Math.min(pauseEndMs, nowMs + MAX_PAUSE_MS);
         return Math.min(Math.max(pauseEndMs, pace.nextMoveAtMs(nowMs)), nowMs + RECHECK_MS);
     }
 
-    /** Takes the leader's response to the last fetch. */
+    /** Records the leader's response to the last fetch. */
     void answered(List<FollowerTurn.Answer> answers) {
         if (isUnderWay) {
             order.answered(answers);
@@ -111,7 +113,7 @@ final class MovePieces {
         }
     }
 
-    /** The shards hand out all positions again. */
+    /** Drops the waiting positions, because the shards will return all positions again. */
     void forget() {
         waiting.clear();
     }

@@ -39,7 +39,7 @@ public final class ReplicaFetcherVerticle extends VerticleBase {
         return Future.succeededFuture();
     }
 
-    /** Many images in a row are looked at once. */
+    /** Coalesces a burst of images into one update. */
     private void scheduleImage() {
         if (!imageScheduled) {
             imageScheduled = true;

@@ -23,33 +23,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection between two nodes that carries {@link ReplicaMessage}s: an int32 length, then {@link ReplicaCodec}'s bytes.
+ * One connection between two nodes that carries {@link ReplicaMessage}s: an int32 length, then {@link ReplicaCodec}'s
+ * bytes.
  *
- * <p>The link comes before Vert.x's own handler in the pipeline, as that would copy each buffer to the heap. Records go to the socket from where they were read,
- * and a frame is assembled once and stays there until it is in the log. Vert.x's handler still sees the end of each read, at which it flushes the handshake.
- * On an encrypted connection the link also comes before Netty's TLS handler, and uses {@link TlsRecords} instead.
+ * <p>The link precedes Vert.x's handler in the pipeline, because that would copy each buffer to the heap. Records go to
+ * the socket from the buffer that they were read into, and a received frame is assembled once and not copied until it
+ * is in the log. Vert.x's handler still sees the end of each read, at which it flushes the handshake. On an encrypted
+ * connection the link also precedes Netty's TLS handler, and uses {@link TlsRecords} instead.
  *
- * <p>One event loop, except for the methods that say otherwise.
+ * <p>Confined to one event loop, except for the methods that are marked thread-safe.
  */
 final class ReplicaLink extends ChannelInboundHandlerAdapter {
 
     /** The leader's or the follower's end of the connection. */
     interface Owner {
 
-        /** @param frame what the message's records are slices of; the owner's to release */
+        /** @param frame the buffer that holds the message's records; the owner must release it */
         void take(ReplicaMessage message, ByteBuf frame);
 
-        /** Bytes have arrived, which may be a part of a message. */
+        /** Called when bytes have arrived, even if they complete no message. */
         default void received() {}
 
-        /** The connection is gone. Once. */
+        /** Called once, when the connection has closed. */
         void closed();
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLink.class);
 
-    /** A batch has no bound here but what its producer was allowed; memory is only taken for what has come. */
-    private static final int FRAME_BYTES_MAX = Integer.MAX_VALUE - Integer.BYTES;
+    /** Only the producer's limit bounds a batch. Memory is allocated as the bytes arrive. */
+    private static final int MAX_FRAME_BYTES = Integer.MAX_VALUE - Integer.BYTES;
 
     private static final int READ_BYTES = 256 * 1024;
 
@@ -66,7 +68,9 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         this.owner = owner;
     }
 
-    /** Takes the connection over, on its event loop. Neither side may send anything between the dial's answer and this call. */
+    /**
+     * Takes the connection over, on its event loop. Neither side may send anything between the handshake and this call.
+     */
     static ReplicaLink over(ChannelHandlerContext last, Owner owner) {
         ChannelHandlerContext tls = last.pipeline().context(SslHandler.class);
         ReplicaLink link = new ReplicaLink(last, tls == null ? null : (SslHandler) tls.handler(), owner);
@@ -118,13 +122,13 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         }
         open.feed(bytes);
         try {
-            ByteBuf frame = open.next(FRAME_BYTES_MAX);
+            ByteBuf frame = open.next(MAX_FRAME_BYTES);
             while (frame != null) {
                 take(frame);
-                frame = closed ? null : open.next(FRAME_BYTES_MAX);
+                frame = closed ? null : open.next(MAX_FRAME_BYTES);
             }
-        } catch (MalformedFrameException | IllegalArgumentException nonsense) {
-            LOG.warn("{}: {}", channel.channel().remoteAddress(), nonsense.getMessage());
+        } catch (MalformedFrameException | IllegalArgumentException malformed) {
+            LOG.warn("{}: {}", channel.channel().remoteAddress(), malformed.getMessage());
             close();
         }
     }
@@ -133,9 +137,9 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         ReplicaMessage message;
         try {
             message = ReplicaCodec.decode(frame.nioBuffer());
-        } catch (IllegalArgumentException nonsense) {
+        } catch (IllegalArgumentException malformed) {
             frame.release();
-            throw nonsense;
+            throw malformed;
         }
         owner.take(message, frame);
     }
@@ -169,17 +173,17 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
     public void exceptionCaught(ChannelHandlerContext channel, Throwable failure) {
         closed = true;
         if (!(failure instanceof IOException)) {
-            LOG.error("{}: replication", channel.channel().remoteAddress(), failure);
+            LOG.error("{}: the replication connection failed", channel.channel().remoteAddress(), failure);
         }
         close();
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     void send(ReplicaMessage message) {
         send(head(message), List.of(), () -> {});
     }
 
-    /** Any thread. The answer is released when it is written, or cannot be. */
+    /** Sends a response, and releases it when the write has completed or failed. Thread-safe. */
     void send(ReplicaTransport.Answer answer) {
         send(head(answer.fetched()), answer.fetched().results(), answer.release());
     }
@@ -201,7 +205,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
                 written = vertxHandler.write(Unpooled.wrappedBuffer(result.records()));
             }
         }
-        // Writes complete in order, with success or without: when this one does, all before it have.
+        // Writes complete in order, so the last one completes after all others.
         written.addListener(done -> release.run());
         vertxHandler.flush();
     }
@@ -232,7 +236,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         return head.writerIndex(Integer.BYTES + headBytes);
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     void close() {
         vertxHandler.executor().execute(() -> {
             closed = true;
@@ -240,7 +244,7 @@ final class ReplicaLink extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Runs something on the event loop. Any thread. */
+    /** Runs a task on the connection's event loop. Thread-safe. */
     Future<Void> run(Runnable task) {
         Promise<Void> done = Promise.promise();
         vertxHandler.executor().execute(() -> {

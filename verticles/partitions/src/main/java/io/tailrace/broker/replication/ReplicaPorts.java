@@ -8,12 +8,13 @@ import io.tailrace.cluster.metadata.MetadataView;
 import org.apache.kafka.common.Uuid;
 
 /**
- * What copying needs from the node around it.
+ * The dependencies and settings of replication.
  *
- * @param incarnationId drawn by this process
- * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that fetches less often is out of sync at the next write
- * @param mendingBytesPerSecond how fast logs that were corrupt are copied anew; at least 1
- * @param moveBytesPerSecond how fast replicas are copied that move here; 0 for no limit
+ * @param incarnationId identifies this start of the node
+ * @param replicaLagMaxMs {@code replica.lag.time.max.ms}: a follower that fetches less often is out of sync at the next
+ *     write
+ * @param mendingBytesPerSecond the rate at which corrupt logs are copied again; at least 1
+ * @param moveBytesPerSecond the rate for replicas that move here; 0 for no limit
  */
 public record ReplicaPorts(
         int nodeId,
@@ -25,7 +26,7 @@ public record ReplicaPorts(
         long mendingBytesPerSecond,
         long moveBytesPerSecond) {
 
-    /** Without a limit for replicas that move here. */
+    /** Creates an instance without a limit for replicas that move here. */
     public ReplicaPorts(
             int nodeId,
             Uuid incarnationId,
@@ -37,7 +38,7 @@ public record ReplicaPorts(
         this(nodeId, incarnationId, bus, metadata, transport, replicaLagMaxMs, mendingBytesPerSecond, 0);
     }
 
-    /** The broker epoch of this start of the node, or -1 while the image does not know it. */
+    /** Returns the broker epoch of this start of the node, or -1 while the image does not know it. */
     long brokerEpoch() {
         ClusterImage image = metadata.image();
         BrokerImage self = image.brokers().get(nodeId);

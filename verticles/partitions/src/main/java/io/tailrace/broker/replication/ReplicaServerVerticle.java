@@ -41,22 +41,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the fetches of followers. It runs one long poll over all log shards, then reads the records into memory, checks them and
- * passes them to the socket. It has its own worker thread, since reading may touch the disk.
+ * Serves the fetches of followers. It runs one long poll over all log shards, then reads the records into memory,
+ * checks them and passes them to the socket. It has its own worker thread, since reading may touch the disk.
  *
- * <p><b>Bounds.</b> One fetch of a follower waits at a time: a second one releases the first. An answer holds {@link #MAX_BYTES}, or one batch.
+ * <p><b>Bounds.</b> One fetch of a follower waits at a time: a second one releases the first. A response holds at most
+ * {@link #MAX_BYTES}, or one batch.
  *
- * <p>Every batch is checked against its CRC before it is sent, so corruption does not spread. The follower gets an error for a
- * corrupt log, and retries until another node leads.
+ * <p>Every batch is checked against its CRC before it is sent, so corruption does not spread. The follower gets an
+ * error for a corrupt log, and retries until another node leads.
  *
- * <p>While the rate of {@link ReplicationThrottle} is used up, throttled partitions are read without records. The wait ends when
- * the rate allows more.
+ * <p>While the rate of {@link ReplicationThrottle} is used up, throttled partitions are read without records. The wait
+ * ends when the rate allows more.
  */
 public final class ReplicaServerVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaServerVerticle.class);
 
-    /** Of one answer. */
+    /** The maximum size of the records in one response. */
     static final int MAX_BYTES = 4 << 20;
 
     private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
@@ -76,7 +77,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         this.throttle = new ReplicationThrottle(ReplicationThrottle.Side.LEADER, ports.nodeId());
     }
 
-    /** How it is to be deployed. */
+    /** Returns the options with which this verticle must be deployed. */
     public static DeploymentOptions options() {
         return new DeploymentOptions()
                 .setThreadingModel(ThreadingModel.WORKER)
@@ -129,7 +130,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         });
     }
 
-    /** Which parts are; of no length if none is, as nearly always. */
+    /** Returns a flag for each part, or an empty array in the usual case that none is throttled. */
     private boolean[] throttled(ReplicaMessage.Fetch fetch, ClusterImage image) {
         boolean[] throttled = NOT_THROTTLED;
         for (int i = 0; throttle.isLimited() && i < fetch.parts().size(); i++) {
@@ -144,7 +145,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         return throttled;
     }
 
-    private void pay(int followerId, List<ReplicaMessage.Part> parts, List<Read.Result> results) {
+    private void chargeThrottle(int followerId, List<ReplicaMessage.Part> parts, List<Read.Result> results) {
         if (!throttle.isLimited()) {
             return;
         }
@@ -197,7 +198,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
                 answers -> new ReplicaMessage.Fetched(answers));
     }
 
-    /** What the shards have new, and what was refused here. */
+    /** Builds a session's response from the changed partitions and those that were rejected here. */
     private ReplicaTransport.Answer answerInSession(
             ReplicaMessage.Fetch fetch, FetchExchange exchange, Read.Result[] refused) {
         if (!exchange.isSessionKnown()) {
@@ -231,13 +232,13 @@ public final class ReplicaServerVerticle extends VerticleBase {
             List<ReplicaMessage.Part> parts,
             List<Read.Result> results,
             Function<List<ReplicaMessage.Result>, ReplicaMessage.Fetched> fetched) {
-        pay(followerId, parts, results);
+        chargeThrottle(followerId, parts, results);
         List<ReplicaMessage.Result> answers = new ArrayList<>(results.size());
         List<ByteBuf> memory = new ArrayList<>();
         int next = 0;
         try {
             while (next < results.size()) {
-                int part = next++; // read() gives back what it is given, also where it fails
+                int part = next++; // read() releases its records even if it fails
                 answers.add(answer(parts.get(part), results.get(part), memory));
             }
         } catch (RuntimeException | OutOfMemoryError failure) {
@@ -265,7 +266,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
                 records);
     }
 
-    /** The shard has to know: this node must not lead with it for longer than needed. */
+    /** Notifies the shard, so that this node stops leading with a corrupt log as soon as possible. */
     private void foundCorrupt(ReplicaMessage.Part part) {
         ports.metadata().image().topic(part.topicId()).ifPresent(topic -> {
             PartitionKey key = PartitionKey.of(topic, part.partition());
@@ -274,7 +275,7 @@ public final class ReplicaServerVerticle extends VerticleBase {
         });
     }
 
-    /** The bytes, sound; null if they are not. */
+    /** Copies and verifies the records. Returns null if they are corrupt or unreadable. */
     private @Nullable ByteBuffer read(ReplicaMessage.Part part, LogRead.Records found, List<ByteBuf> memory) {
         ByteBuffer bytes;
         try {

@@ -12,7 +12,7 @@ import java.util.function.Function;
  */
 public interface ReplicaTransport {
 
-    /** The transport of a single node, which neither sends nor serves fetches. */
+    /** Returns the transport of a single node, which neither sends nor serves fetches. */
     static ReplicaTransport none() {
         return new ReplicaTransport() {
             @Override
@@ -34,39 +34,42 @@ public interface ReplicaTransport {
     }
 
     /**
-     * An answer whose records lie in memory that is to be given back.
+     * A response whose records are in buffers that must be released.
      *
-     * @param release to be run once, by its last user, from any thread; the records must not be touched afterwards
+     * @param release the last user runs this once, on any thread; the records are invalid afterwards
      */
     record Answer(ReplicaMessage.Fetched fetched, Runnable release) {}
 
     /**
-     * Asks a node. To be called on one event loop, for all leaders.
+     * Sends a fetch to a leader. Call this on the same event loop for all leaders.
      *
-     * @param timeoutMs when to give up
-     * @return completes on the caller's context, with an answer that is the caller's to release; fails if none came
+     * @param timeoutMs how long the leader may be silent
+     * @return the response, on the caller's context; the caller must release it
      */
     Future<Answer> fetch(int leaderId, ReplicaMessage.Fetch request, long timeoutMs);
 
-    /** Sends a release, without any sign of what became of it. Where {@link #fetch} is called. */
+    /**
+     * Asks the leader to answer the waiting fetch at once. Delivery is not confirmed. Call this on the event loop of
+     * {@link #fetch}.
+     */
     void release(int leaderId, ReplicaMessage.Release release);
 
     /**
-     * Takes what others send to this node, on the context that calls.
+     * Serves the messages of followers on the calling context.
      *
-     * @param fetches its answers are the transport's to release
-     * @return there when they can reach it
+     * @param fetches the transport releases the responses that this returns
+     * @return a future that completes when followers can reach this node
      */
     Future<Service> serve(
             int nodeId,
             Function<ReplicaMessage.Fetch, Future<Answer>> fetches,
             Consumer<ReplicaMessage.Release> releases);
 
-    /** A node that takes what others send. */
+    /** A running server for followers. */
     @FunctionalInterface
     interface Service {
 
-        /** Takes no more; done, on the context that serves, when nothing new comes. What came before may still be answered. */
+        /** Stops accepting messages, and completes on the serving context. Earlier fetches may still be answered. */
         Future<?> end();
     }
 }

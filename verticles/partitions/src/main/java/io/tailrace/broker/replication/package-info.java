@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Replication between nodes. {@link io.tailrace.broker.replication.ReplicaFetcherVerticle} fetches from the leaders of the
- * partitions that this node follows, and {@link io.tailrace.broker.replication.ReplicaServerVerticle} serves its followers. The
- * machines on the log shards decide what is copied and committed. {@link io.tailrace.broker.replication.ReplicaTransport} carries
- * the messages.
+ * Replication between nodes. {@link io.tailrace.broker.replication.ReplicaFetcherVerticle} fetches from the leaders of
+ * the partitions that this node follows, and {@link io.tailrace.broker.replication.ReplicaServerVerticle} serves its
+ * followers. The machines on the log shards decide what is copied and committed. {@link
+ * io.tailrace.broker.replication.ReplicaTransport} carries the messages.
  *
- * <p>Each class belongs to the context it was made on.
+ * <p>Each object is confined to the context that created it.
  */
 @NullMarked
 package io.tailrace.broker.replication;
