@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import static io.tailrace.broker.replication.Conditions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.controller.TestController;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.TopicImage;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -111,13 +109,5 @@ class CopyingInSessionsTest {
                 .described(key)
                 .filter(it -> it.logEndOffset() == end && it.highWatermark() == end)
                 .isPresent();
-    }
-
-    private static void eventually(BooleanSupplier condition) {
-        Awaitility.await()
-                .dontCatchUncaughtExceptions()
-                .atMost(Duration.ofSeconds(60))
-                .pollInterval(Duration.ofMillis(20))
-                .until(condition::getAsBoolean);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.replication;
 
+import static io.tailrace.broker.replication.Conditions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.controller.TestController;
@@ -11,15 +12,12 @@ import io.tailrace.log.scrub.LogScrub;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -214,13 +212,5 @@ class ScrubTest {
     private void crash(int node) {
         nodes.remove(node).close();
         controller.fence(node, true);
-    }
-
-    private static void eventually(BooleanSupplier condition) {
-        Awaitility.await()
-                .dontCatchUncaughtExceptions() // other tests stop their nodes while requests to them are open
-                .atMost(Duration.ofSeconds(60))
-                .pollInterval(Duration.ofMillis(20))
-                .until(condition::getAsBoolean);
     }
 }
