@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -36,6 +38,9 @@ final class CertificateWatch {
 
     private final LiveConfig live;
     private final AtomicBoolean watching = new AtomicBoolean();
+
+    /** The listeners whose expired certificate is logged. */
+    private final Set<String> expired = new HashSet<>();
 
     /** The state of each file at the last reload, and at the last poll. */
     private Map<Path, String> read;
@@ -85,6 +90,13 @@ final class CertificateWatch {
     }
 
     private synchronized void step() {
+        live.get().security().tls().forEach((listener, tls) -> {
+            if (!tls.isExpired()) {
+                expired.remove(listener);
+            } else if (expired.add(listener)) {
+                LOG.warn("the certificate of listener {} has expired, so clients reject it; renew it", listener);
+            }
+        });
         Map<Path, String> current = fileStates(live.get());
         boolean isSettled = current.equals(seen);
         seen = current;

@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
+import io.tailrace.broker.config.TlsConfig;
 import io.tailrace.cluster.config.KafkaKeys;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ConfigTarget;
@@ -113,10 +114,17 @@ final class LiveConfig implements Supplier<BrokerConfig> {
     /**
      * Reloads the files that the settings refer to. It may block.
      *
-     * @throws ConfigException if a file is invalid; the configuration then stays unchanged
+     * @throws ConfigException if a file is invalid, or an expired certificate would replace a valid one; the configuration then stays unchanged
      */
     synchronized void readFilesAgain() {
-        apply(atStart.with(setAtRunTime));
+        BrokerConfig reloaded = atStart.with(setAtRunTime);
+        reloaded.security().tls().forEach((listener, tls) -> {
+            TlsConfig current = now.security().tls().get(listener);
+            if (tls.isExpired() && current != null && !current.isExpired()) {
+                throw new ConfigException(List.of("the new certificate of listener " + listener + " has expired"));
+            }
+        });
+        apply(reloaded);
     }
 
     private synchronized void read(Map<String, String> set) {

@@ -26,11 +26,18 @@ public final class Certificates {
 
     /** A store with a key of its own, signed by itself. */
     public Path identity(String name) throws Exception {
+        return identity(name, 0);
+    }
+
+    /** Returns a store whose certificate was issued {@code ageDays} ago, for 90 days. */
+    Path identity(String name, int ageDays) throws Exception {
         Path store = dir.resolve(name + ".p12");
         keytool(
                 "-genkeypair",
                 "-alias",
                 name,
+                "-startdate",
+                "-" + ageDays + "d",
                 "-keyalg",
                 "EC",
                 "-dname",

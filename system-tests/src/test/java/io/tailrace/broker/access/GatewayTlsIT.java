@@ -231,6 +231,13 @@ final class GatewayTlsIT {
         await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
                 .anyMatch(line -> line.getFormattedMessage().contains("the key is not that of the certificate")));
         assertThat(shown(node.httpPort())).isEqualTo("CN=second");
+
+        new Certificates(dir).identity("expired", 100);
+        put("expired");
+        await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
+                .anyMatch(line -> line.getFormattedMessage().contains("has expired")));
+        assertThat(shown(node.httpPort())).isEqualTo("CN=second");
+
         put("first");
         await().atMost(PATIENCE_S, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(shown(node.httpPort())).isEqualTo("CN=first"));

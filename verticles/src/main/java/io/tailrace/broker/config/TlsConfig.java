@@ -7,16 +7,19 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509KeyManager;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 import org.jspecify.annotations.Nullable;
 
@@ -195,5 +198,17 @@ public record TlsConfig(
         } catch (IOException unreadable) {
             return false; // reading the whole file reports the cause
         }
+    }
+
+    /** Returns true if every certificate that the listener can present has expired. */
+    public boolean isExpired() {
+        X509KeyManager store = (X509KeyManager) keys.getKeyManagers()[0];
+        List<Instant> ends = Stream.of("RSA", "EC", "EdDSA")
+                .map(type -> store.getServerAliases(type, null))
+                .filter(Objects::nonNull)
+                .flatMap(Stream::of)
+                .map(alias -> store.getCertificateChain(alias)[0].getNotAfter().toInstant())
+                .toList();
+        return !ends.isEmpty() && ends.stream().allMatch(Instant.now()::isAfter);
     }
 }
