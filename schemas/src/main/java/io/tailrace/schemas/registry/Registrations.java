@@ -177,7 +177,7 @@ final class Registrations {
 
     private static int after(int highest, String what) {
         if (highest == Integer.MAX_VALUE) {
-            throw RegistryError.NOT_PERMITTED.because("The highest possible " + what + " is in use");
+            throw RegistryError.NOT_PERMITTED.because("The highest possible " + what + " has been used");
         }
         return highest + 1;
     }
