@@ -16,6 +16,20 @@ groups:
         annotations:
           summary: "{{ $value }} partitions have no leader: nobody can write to them or read them"
 
+      - alert: TailracePartitionsUnderMinIsr
+        expr: max by (job) (tailrace_cluster_partitions_under_min_isr) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions have too few in-sync replicas, and reject writes with acks=all"
+
+      - alert: TailraceNoController
+        expr: tailrace_controller_silence_seconds > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no controller; check that a majority of the voters runs"
+
       - alert: TailracePartitionsUnderReplicated
         expr: max by (job) (tailrace_cluster_partitions_under_replicated) > 0
         for: 10m

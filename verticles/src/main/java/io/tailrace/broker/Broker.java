@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -161,7 +162,7 @@ public final class Broker {
         return core.start(List.of(
                 new Component("listeners", this::listen, this::closeListeners),
                 Component.starting("membership", this::joinMembership),
-                Component.starting("JMX", this::startJmx),
+                Component.verticles("JMX", vertx, this::startJmx),
                 new Component("gateway", this::startGateway, gateway::stop),
                 Component.starting("certificate renewal", this::watchCertificates)));
     }
@@ -183,9 +184,9 @@ public final class Broker {
         return Future.succeededFuture();
     }
 
-    private Future<?> startJmx() {
+    private Future<?> startJmx(Consumer<String> deployed) {
         return KafkaMBeans.deployIfEnabled(
-                vertx, config.node().id(), core.bus, core.metadata(), core.metadata::setting, core.metrics);
+                vertx, deployed, config.node().id(), core.bus, core.metadata(), core.metadata::setting, core.metrics);
     }
 
     private Future<?> startGateway() {
@@ -200,6 +201,7 @@ public final class Broker {
         int nodeId = config.node().id();
         GroupLags lags = new GroupLags(new GroupCoordinators(bus, view, nodeId), bus, view, nodeId);
         Scrape scrape = new Scrape(vertx, bus, view, lags, metrics);
+        scrape.watchAvailability(core.metadata::setting, core.metadata::controllerSilenceMs);
         GatewayDeployment.Peers peers = new GatewayDeployment.Peers(
                 new ClusterLogs(vertx, nodeId, bus, view, core.calls),
                 new ClusterApis(nodeId, view, core.nodes),

@@ -94,6 +94,11 @@ final class NodeMetadata {
         return plane.inTouch();
     }
 
+    /** See {@link ControlPlane#silenceMs}. */
+    long controllerSilenceMs() {
+        return plane.silenceMs();
+    }
+
     ControllerClient controller() {
         return plane.client();
     }

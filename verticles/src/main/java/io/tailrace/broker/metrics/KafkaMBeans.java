@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.management.JMException;
 import org.slf4j.Logger;
@@ -50,17 +51,18 @@ public final class KafkaMBeans extends VerticleBase {
             NodeMetrics metrics) {
         this.bus = bus;
         this.metadata = metadata;
-        this.replicas = new ReplicaBeans(nodeId, metadata::image, () -> settings.apply("min.insync.replicas")
-                .map(String::strip)
-                .map(Integer::parseInt)
-                .orElse(1));
+        this.replicas = new ReplicaBeans(nodeId, metadata::image, () -> ReplicaBeans.defaultMinInSync(settings));
         this.logs = new LogBeans(nodeId, replicas);
         this.requests = new RequestBeans(metrics.registry(), SAMPLES_PER_MINUTE);
     }
 
-    /** @param settings returns the current value of a key of this node */
+    /**
+     * @param deployed receives the id of the deployment, if there is one
+     * @param settings returns the current value of a key of this node
+     */
     public static Future<?> deployIfEnabled(
             Vertx vertx,
+            Consumer<String> deployed,
             int nodeId,
             Bus bus,
             MetadataView metadata,
@@ -76,7 +78,8 @@ public final class KafkaMBeans extends VerticleBase {
                     port);
         }
         return vertx.executeBlocking(() -> new KafkaMBeans(nodeId, bus, metadata, settings, metrics))
-                .compose(vertx::deployVerticle);
+                .compose(vertx::deployVerticle)
+                .onSuccess(deployed::accept);
     }
 
     @Override

@@ -10,7 +10,9 @@ import io.tailrace.cluster.metadata.TopicImage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -151,7 +153,19 @@ final class ReplicaBeans {
                                 - partition.addingReplicas().size();
     }
 
+    static int defaultMinInSync(Function<String, Optional<String>> settings) {
+        return settings.apply("min.insync.replicas")
+                .map(String::strip)
+                .map(Integer::parseInt)
+                .orElse(1);
+    }
+
     private int spareReplicas(TopicImage topic, PartitionImage partition) {
+        return spareReplicas(topic, partition, defaultMinInSync);
+    }
+
+    /** Returns the number of in-sync replicas beyond the minimum, which is negative below it. */
+    static int spareReplicas(TopicImage topic, PartitionImage partition, IntSupplier defaultMinInSync) {
         String own = topic.configs().get("min.insync.replicas");
         return partition.isr().size()
                 - partition.leastInSync(own == null ? defaultMinInSync.getAsInt() : Integer.parseInt(own.strip()));

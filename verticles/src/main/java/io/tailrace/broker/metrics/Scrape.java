@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.metrics;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -18,6 +19,9 @@ import io.tailrace.cluster.metadata.MetadataView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +54,18 @@ public final class Scrape {
         for (StateMemory.Kind kind : StateMemory.Kind.values()) {
             StateMeters.register(registry, StateMemory.of(vertx, kind));
         }
+    }
+
+    /**
+     * Adds the gauges that show why writes fail although partitions have leaders.
+     *
+     * @param settings returns the current value of a key of this node
+     */
+    public void watchAvailability(Function<String, Optional<String>> settings, LongSupplier controllerSilenceMs) {
+        state.registerUnderMinIsr(registry, () -> ReplicaBeans.defaultMinInSync(settings));
+        Gauge.builder("tailrace.controller.silence.seconds", () -> controllerSilenceMs.getAsLong() / 1e3)
+                .description("Age of this node's last heartbeat that a controller accepted")
+                .register(registry);
     }
 
     /** Returns the metrics text. It fails only if the node stops. */

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
@@ -104,6 +105,14 @@ final class StateMeters {
         lag = MultiGauge.builder("tailrace.group.lag.records")
                 .description("From what a group committed to the high watermark; the " + MAX_LAG_SERIES + " largest")
                 .register(registry);
+    }
+
+    void registerUnderMinIsr(MeterRegistry registry, IntSupplier defaultMinInSync) {
+        cluster(
+                registry,
+                "tailrace.cluster.partitions.under.min.isr",
+                "Partitions with fewer in-sync replicas than min.insync.replicas",
+                topic -> count(topic, partition -> ReplicaBeans.spareReplicas(topic, partition, defaultMinInSync) < 0));
     }
 
     static void register(MeterRegistry registry, StateMemory memory) {

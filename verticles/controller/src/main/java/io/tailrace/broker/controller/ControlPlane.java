@@ -234,6 +234,12 @@ public final class ControlPlane {
                         && (image.controllerId() != config.nodeId() || hearsMajority());
     }
 
+    /** Returns the age of the last heartbeat that a controller accepted, or 0 on a single node. Thread-safe. */
+    public long silenceMs() {
+        Heartbeat beating = heartbeat;
+        return beating == null || images.image().brokers().size() <= 1 ? 0 : beating.silentMs();
+    }
+
     private boolean hearsMajority() {
         List<QuorumView.Member> voters = log.describe().voters();
         long heard = voters.stream()

@@ -337,7 +337,7 @@ public final class ControllerVerticle extends VerticleBase {
         LOG.warn("node={} gives up being the controller: {}", config.nodeId(), it.reason());
         log.resign().whenComplete((done, failure) -> {
             if (failure != null) {
-                LOG.info("node={} was not the controller any more", config.nodeId(), failure);
+                LOG.debug("node={} had already lost the controller's role", config.nodeId(), failure);
             }
         });
     }

@@ -220,7 +220,11 @@ final class Heartbeat {
                 released.tryComplete();
                 expelled.accept("Node " + nodeId + " was taken out of the cluster. To bring it back, start it again.");
             }
-            default -> warnOnce(reply.toString());
+            default ->
+                warnOnce((reply instanceof ControllerReply.Refused it
+                                ? it.outcome().error()
+                                : error)
+                        .name());
         }
         return Future.succeededFuture();
     }
@@ -229,7 +233,7 @@ final class Heartbeat {
         if (!warned) {
             warned = true;
             LOG.warn(
-                    "node={} brokerEpoch={} the controller rejected this node's heartbeat: {}",
+                    "node={} brokerEpoch={} the controller did not accept this node's heartbeat: {}",
                     nodeId,
                     brokerEpoch,
                     why);

@@ -100,7 +100,7 @@ public final class OverloadMonitor {
 
     private Overload diagnose(long delayMs, long elapsedMs) {
         if (cpuLoad.getAsDouble() >= BUSY_CPU) {
-            return new Overload(Cause.CPU, "its CPU is fully used");
+            return new Overload(Cause.CPU, "the CPU of its machine or container is fully used");
         }
         Optional<Integer> slowest = delayMsByReplica.entrySet().stream()
                 .filter(entry -> entry.getValue() >= DOMINANT * delayMs)

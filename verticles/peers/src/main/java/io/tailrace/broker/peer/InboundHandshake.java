@@ -41,9 +41,8 @@ final class InboundHandshake {
         this.socket = socket;
         this.requests = requests;
         this.nonce = tls.isOn() ? secret.nonceOfTls() : secret.nonce();
-        this.frames = new PeerFrames(this::take, () -> refuse("it does not speak as nodes do"));
-        this.handshake =
-                vertx.setTimer(NodeTls.HANDSHAKE_TIMEOUT_MS, late -> refuse("it does not prove itself in time"));
+        this.frames = new PeerFrames(this::take, () -> refuse("it does not use the protocol between nodes"));
+        this.handshake = vertx.setTimer(NodeTls.HANDSHAKE_TIMEOUT_MS, late -> refuse("its handshake timed out"));
         socket.handler(frames);
         socket.exceptionHandler(failure -> PeerVerticle.close(socket));
         socket.closeHandler(any -> {
