@@ -18,6 +18,7 @@ package io.tailrace.cluster.bus;
  */
 public sealed interface LogRequest<R>
         permits Append,
+                CancelAppends,
                 AlignMirrored,
                 BeginVerification,
                 Read,

@@ -4,9 +4,11 @@ package io.tailrace.cluster.replication;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,6 +105,20 @@ public final class AppendQueue<T> {
             }
         }
         return firstBlocker;
+    }
+
+    /** Removes and returns all requests of a sender. Removes none unless all of them match {@code mayRemove}. */
+    public List<T> remove(Object sender, Predicate<T> mayRemove) {
+        Flow<T> flow = bySender.get(sender);
+        List<T> requests = flow == null
+                ? List.of()
+                : flow.entries.stream().map(Entry::request).toList();
+        if (flow == null || !requests.stream().allMatch(mayRemove)) {
+            return List.of();
+        }
+        bySender.remove(sender);
+        byDue.remove(flow);
+        return requests;
     }
 
     private T take(Flow<T> flow) {

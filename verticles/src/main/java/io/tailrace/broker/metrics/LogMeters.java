@@ -25,6 +25,7 @@ public final class LogMeters implements LogMetrics {
 
     private final OverloadMonitor monitor = new OverloadMonitor(LogMeters::cpuLoad, SteadyClock.nowMs());
     private final Counter delayed;
+    private final Counter cancelled;
     private final Timer syncs;
     private final Counter appends;
     private final Counter bytes;
@@ -51,6 +52,9 @@ public final class LogMeters implements LogMetrics {
         delayed = Counter.builder("tailrace.log.delayed.seconds")
                 .description("Time in which producers waited for back-pressure, summed over the shards")
                 .register(registry);
+        cancelled = Counter.builder("tailrace.log.cancelled.appends")
+                .description("Appends whose producer disconnected while they waited for back-pressure")
+                .register(registry);
         for (Cause cause : Cause.values()) {
             Gauge.builder(
                             "tailrace.overload",
@@ -74,6 +78,12 @@ public final class LogMeters implements LogMetrics {
     public void delayed(int replicaId, long millis) {
         delayed.increment(millis / 1000.0);
         monitor.delayed(replicaId, millis);
+    }
+
+    @Override
+    public void cancelled(int requests) {
+        cancelled.increment(requests);
+        monitor.cancelled(requests);
     }
 
     @Override

@@ -464,9 +464,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (closing) {
             return;
         }
-        gate.set(Reason.BUSY, !mayStart(here) && !gate.holds(Reason.THROTTLED) && !gate.holds(Reason.HEAP));
+        boolean mayStart = mayStart(here);
+        gate.set(Reason.BUSY, !mayStart && !gate.holds(Reason.THROTTLED) && !gate.holds(Reason.HEAP));
         here.intake().settle();
-        if (here.intake().mustWait() && gate.set(Reason.BUDGET, true)) {
+        // A connection that cannot start a request would not take the memory, and be woken again without end.
+        if (mayStart && here.intake().mustWait() && gate.set(Reason.BUDGET, true)) {
             here.intake()
                     .await(() -> onLoopLater(
                             here, Reason.BUDGET, services.ports().memory().frames()));
@@ -508,6 +510,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
         // Running requests keep their memory until their handlers finish. Their responses are dropped.
         endLongPolls();
+        if (runningBytes > 0) {
+            context.dispatch(() -> services.cancel(inFlight, here.state().id()));
+        }
         inFlight.abandon(request -> drop(here, request));
         here.outlet().close();
         services.closed(remote);

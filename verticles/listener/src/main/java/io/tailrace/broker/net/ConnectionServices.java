@@ -5,6 +5,9 @@ import io.netty.channel.Channel;
 import io.tailrace.broker.request.ApiRegistry;
 import io.tailrace.cluster.access.AddressQuotas;
 import java.net.InetSocketAddress;
+import java.util.EnumSet;
+import java.util.Set;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -135,5 +138,16 @@ final class ConnectionServices {
             LOG.warn("{} more lines about connections and requests were left out", suppressed);
         }
         return true;
+    }
+
+    /** Tells the APIs of the unanswered requests that their connection has closed. */
+    void cancel(ResponseQueue<InFlightRequest> inFlight, long connectionId) {
+        Set<ApiKeys> running = EnumSet.noneOf(ApiKeys.class);
+        inFlight.forEach(request -> {
+            if (!request.isAnswered()) {
+                running.add(request.head().api());
+            }
+        });
+        running.forEach(api -> apis().cancel(api, connectionId));
     }
 }

@@ -70,6 +70,14 @@ public final class ApiRegistry {
         closings.accept(connectionId);
     }
 
+    /** See {@link KafkaApi#cancel}. */
+    public void cancel(ApiKeys key, long connectionId) {
+        KafkaApi<?> api = find(key.id);
+        if (api != null) {
+            api.cancel(connectionId);
+        }
+    }
+
     /** Returns the handler of {@code apiKey}, or null if none is registered. */
     public @Nullable KafkaApi<?> find(short apiKey) {
         return apiKey >= 0 && apiKey < byKey.length ? byKey[apiKey] : null;

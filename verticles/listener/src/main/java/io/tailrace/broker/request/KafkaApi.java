@@ -53,4 +53,7 @@ public interface KafkaApi<Q extends ApiMessage> {
      * @return the response, or {@link Responses#none()} if the request gets none (Produce with acks=0)
      */
     Future<? extends ApiMessage> handle(RequestContext context, Q request);
+
+    /** Called when a connection closes while requests of this API are running. Their futures must still complete. */
+    default void cancel(long connectionId) {}
 }

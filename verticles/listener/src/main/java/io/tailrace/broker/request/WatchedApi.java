@@ -55,4 +55,9 @@ public final class WatchedApi<Q extends ApiMessage> implements KafkaApi<Q> {
                 .onSuccess(response -> watcher.answered(context, request, response))
                 .onFailure(failure -> watcher.failed(context, request, failure));
     }
+
+    @Override
+    public void cancel(long connectionId) {
+        api.cancel(connectionId);
+    }
 }

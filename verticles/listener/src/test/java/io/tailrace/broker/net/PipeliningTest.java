@@ -8,7 +8,9 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.request.Responses;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -131,6 +133,37 @@ final class PipeliningTest {
             for (int i = 0; i < 10; i++) {
                 bulk.receive(ApiKeys.HEARTBEAT, VERSION, i, new HeartbeatResponseData());
             }
+        }
+    }
+
+    /** Such a connection would be woken without end, and starve all that wait behind it. */
+    @Test
+    void aConnectionThatCannotStartARequestDoesNotWaitForMemory() throws Exception {
+        RequestBudget budget = new RequestBudget(32 << 20);
+        Object other = new Object();
+        try (ListenerFixture node = ListenerFixture.start(
+                config, ListenerPorts.plain(budget), api(ApiKeys.HEARTBEAT, (context, request) -> {
+                    Promise<ApiMessage> answer = Promise.promise();
+                    asked.add(new Asked("", answer));
+                    return answer.future();
+                }))) {
+            RawClient bulk = node.connect();
+            for (int i = 0; i < 9; i++) {
+                bulk.send(ApiKeys.HEARTBEAT, VERSION, i, heartbeat(i).setGroupId("g".repeat(30_000)));
+            }
+            await().until(() -> asked.size() == 9);
+            assertThat(budget.tryGrow(other, 28 << 20, budget.capacityBytes())).isTrue();
+            bulk.send(Arrays.copyOf(RawClient.frame(new byte[1 << 20]), 100_000));
+            // On a slow machine, the age of the running requests stops the connection before it asks for memory.
+            long agedNanos = System.nanoTime() + 1_000_000_000;
+            await().until(() -> budget.isShort() || System.nanoTime() > agedNanos);
+
+            budget.charge(3 << 20);
+            budget.frameEnded(other);
+            assertThat(budget.tryGrow(other, 0, budget.capacityBytes())).isTrue();
+
+            await().during(Duration.ofMillis(300)).until(() -> !budget.isShort());
+            asked.forEach(it -> it.answer().complete(new HeartbeatResponseData()));
         }
     }
 

@@ -65,6 +65,23 @@ class BackPressureTest {
                         IntStream.range(0, 20).mapToObj(i -> (long) i).toList());
     }
 
+    @Test
+    void dropsTheWaitingAppendsOfAClosedConnection() {
+        wire.cutOff(2);
+        PartitionKey key = PartitionKey.of(controller.createTopic("cancelled", List.of(1, 2), 1), 0);
+        await(leader.send(key, 600_000));
+        List<Future<Append.Reply>> waiting = List.of(leader.send(key, 600_000), leader.send(key, 100));
+
+        assertThat(leader.cancelAppends(key)).isEqualTo(2);
+
+        assertThat(waiting)
+                .allSatisfy(reply ->
+                        assertThat(await(reply).results().getFirst().error()).isEqualTo(Errors.REQUEST_TIMED_OUT));
+        wire.join(2);
+        assertThat(await(leader.send(key, 600_000)).results().getFirst().baseOffset())
+                .isEqualTo(1);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aBatchBehindARejectedOneGetsTheSameError(int sequence) {

@@ -18,6 +18,7 @@ import io.tailrace.broker.trust.NodeTls;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.BeginVerification;
 import io.tailrace.cluster.bus.ByteBudget;
+import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.Isolation;
@@ -199,6 +200,11 @@ final class TestNode implements AutoCloseable {
         Append append = new Append(
                 Append.Origin.CLIENT, (short) 1, Long.MAX_VALUE, List.of(new Append.Part(partition, -1, records)), 1);
         return bus.ask(bus.shardOf(partition), append);
+    }
+
+    /** Closes the connection of {@link #send}, and returns the number of dropped appends. */
+    int cancelAppends(PartitionKey partition) {
+        return await(bus.ask(bus.shardOf(partition), new CancelAppends(1)));
     }
 
     /** Reads as a consumer, and returns at once. */

@@ -2,10 +2,15 @@
 package io.tailrace.broker.log;
 
 import io.tailrace.broker.bus.Call;
+import io.tailrace.broker.bus.Call.Replies;
 import io.tailrace.cluster.bus.Append;
+import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.replication.AppendQueue;
 import io.tailrace.cluster.replication.ReplicaWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
+import java.util.Collections;
+import java.util.List;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +56,19 @@ final class BackPressure {
         return append.connectionId() == Append.NO_CONNECTION
                 ? append.parts().getFirst().partition()
                 : append.connectionId();
+    }
+
+    /** See {@link CancelAppends}. A producer with {@code acks=0} sends nothing again, so its requests stay. */
+    int cancel(long connectionId, Replies replies) {
+        List<Request> cancelled = queue.remove(connectionId, request -> request.append.acks() != 0);
+        Append.Result timedOut = Append.Result.refused(Errors.REQUEST_TIMED_OUT);
+        for (Request request : cancelled) {
+            replies.reply(
+                    request.call,
+                    new Append.Reply(Collections.nCopies(request.append.parts().size(), timedOut)));
+        }
+        meters.cancelled(cancelled.size());
+        return cancelled.size();
     }
 
     boolean isEmpty() {

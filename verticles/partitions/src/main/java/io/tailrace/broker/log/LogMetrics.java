@@ -17,6 +17,9 @@ public interface LogMetrics {
      */
     default void delayed(int replicaId, long millis) {}
 
+    /** Producers disconnected while this many of their requests waited for back-pressure. */
+    default void cancelled(int requests) {}
+
     /** Called about every two seconds by each shard. */
     default void tick() {}
 

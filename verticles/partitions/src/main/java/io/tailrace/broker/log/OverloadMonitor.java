@@ -45,6 +45,7 @@ public final class OverloadMonitor {
     private final DoubleSupplier cpuLoad;
     private final Map<Integer, Long> delayMsByReplica = new HashMap<>();
     private long syncNanos;
+    private long cancelledAppends;
     private long intervalStartMs;
     private long nextWarningMs = Long.MIN_VALUE;
     private boolean warned;
@@ -66,6 +67,11 @@ public final class OverloadMonitor {
         delayMsByReplica.merge(replicaId, millis, Long::sum);
     }
 
+    /** See {@link LogMetrics#cancelled}. */
+    public synchronized void cancelled(int requests) {
+        cancelledAppends += requests;
+    }
+
     public synchronized void synced(long nanos) {
         syncNanos += nanos;
     }
@@ -85,6 +91,12 @@ public final class OverloadMonitor {
         Overload found = 2 * delayMs < elapsedMs ? null : diagnose(delayMs, elapsedMs);
         if (found != null && nowMs >= nextWarningMs) {
             LOG.warn("the node is at its limit and slows producers down: {}", found.reason());
+            if (cancelledAppends > 0) {
+                LOG.warn(
+                        "producers disconnected while {} of their requests waited; if they time out, raise their request.timeout.ms or send less",
+                        cancelledAppends);
+            }
+            cancelledAppends = 0;
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
             warned = true;
         } else if (found == null && warned) {

@@ -7,6 +7,7 @@ import io.tailrace.broker.time.Metronome;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
 import io.tailrace.cluster.bus.BeginVerification;
+import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.DeleteRecords;
 import io.tailrace.cluster.bus.DescribePartitions;
 import io.tailrace.cluster.bus.DescribeProducers;
@@ -257,6 +258,7 @@ public final class PartitionLogVerticle extends VerticleBase {
     private void take(Call<LogRequest<?>> call, long nowMs) {
         switch (call.request()) {
             case Append append -> backPressure.onAppend(call, append, nowMs);
+            case CancelAppends cancel -> replies.reply(call, backPressure.cancel(cancel.connectionId(), replies));
             case BeginVerification begin -> replies.reply(call, lookups.beginVerification(begin, nowMs));
             case Read read -> reads.onRead(call, read, partitions, nowMs);
             case ReleaseRead release -> parked.onRelease(call, release);

@@ -9,6 +9,7 @@ import io.tailrace.broker.request.KafkaApi;
 import io.tailrace.broker.request.RequestContext;
 import io.tailrace.broker.request.Responses;
 import io.tailrace.broker.transaction.TransactionCoordinators;
+import io.tailrace.cluster.bus.CancelAppends;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
@@ -36,6 +37,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Produce, key 0, versions 3 to 13; versions 0 to 2 are advertised for old librdkafka and refused (KAFKA-18659).
@@ -54,6 +57,8 @@ import org.jspecify.annotations.Nullable;
  * without a transactional id is rejected as not authorized.
  */
 public final class ProduceApi implements KafkaApi<ProduceRequestData> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ProduceApi.class);
 
     private static final Set<String> WRITTEN_BY_COORDINATORS = Set.of(
             Topic.GROUP_METADATA_TOPIC_NAME, Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME);
@@ -121,6 +126,14 @@ public final class ProduceApi implements KafkaApi<ProduceRequestData> {
             }
             return Future.succeededFuture(response);
         });
+    }
+
+    @Override
+    public void cancel(long connectionId) {
+        sequencer
+                .run(connectionId, () -> Future.join(bus.askAll(new CancelAppends(connectionId))))
+                .onFailure(
+                        stopping -> LOG.debug("could not cancel the appends of connection {}", connectionId, stopping));
     }
 
     /** As in Kafka, a short timeout limits only the wait for followers. The leader's own sync gets more time. */
