@@ -198,6 +198,10 @@ public final class ClientSecurity {
             return withTokens(
                     URI.create(issuer), client, secret, given.get("scope") instanceof String scope ? scope : "");
         }
+        if (mechanism.equals("GSSAPI") && !given.containsKey("username")) {
+            throw new IllegalArgumentException(
+                    "Kerberos (GSSAPI) is not supported here; use Kafka's clients or scripts");
+        }
         if (!(given.get("username") instanceof String name) || !(given.get("password") instanceof String password)) {
             throw new IllegalArgumentException(SaslConfigs.SASL_JAAS_CONFIG + " names no username and password");
         }

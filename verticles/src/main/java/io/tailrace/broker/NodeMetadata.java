@@ -8,6 +8,7 @@ import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.KnownKeys;
 import io.tailrace.broker.config.ListenerAddress;
+import io.tailrace.broker.config.TlsConfig;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.controller.ControlPlane;
 import io.tailrace.broker.controller.ControllerClient;
@@ -243,7 +244,17 @@ final class NodeMetadata {
                 .filter(advertised -> advertised.name().equals(bound.name()))
                 .findFirst()
                 .map(NodeMetadata::endpoint)
-                .orElseGet(() -> new Endpoint(bound.name(), bound.securityProtocol(), hostOf(bound), bound.port()));
+                .orElseGet(() -> new Endpoint(
+                        bound.name(),
+                        bound.securityProtocol(),
+                        needsName(bound) ? bound.host() : hostOf(bound),
+                        bound.port()));
+    }
+
+    /** Returns true if clients would reject the listener's certificate at the IP address that they connected to. */
+    private boolean needsName(ListenerAddress bound) {
+        TlsConfig tls = config.security().tls().get(bound.name());
+        return tls != null && !bound.wildcard() && !tls.namesIpAddress();
     }
 
     private String hostOf(ListenerAddress bound) {

@@ -26,11 +26,11 @@ public final class Certificates {
 
     /** A store with a key of its own, signed by itself. */
     public Path identity(String name) throws Exception {
-        return identity(name, 0);
+        return identity(name, 0, "ip:127.0.0.1");
     }
 
     /** Returns a store whose certificate was issued {@code ageDays} ago, for 90 days. */
-    Path identity(String name, int ageDays) throws Exception {
+    Path identity(String name, int ageDays, String subjectName) throws Exception {
         Path store = dir.resolve(name + ".p12");
         keytool(
                 "-genkeypair",
@@ -43,7 +43,7 @@ public final class Certificates {
                 "-dname",
                 "CN=" + name,
                 "-ext",
-                "san=ip:127.0.0.1",
+                "san=" + subjectName,
                 store);
         return store;
     }

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -30,8 +31,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -232,7 +235,7 @@ final class GatewayTlsIT {
                 .anyMatch(line -> line.getFormattedMessage().contains("the key is not that of the certificate")));
         assertThat(shown(node.httpPort())).isEqualTo("CN=second");
 
-        new Certificates(dir).identity("expired", 100);
+        new Certificates(dir).identity("expired", 100, "ip:127.0.0.1");
         put("expired");
         await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> List.copyOf(log.list).stream()
                 .anyMatch(line -> line.getFormattedMessage().contains("has expired")));
@@ -241,6 +244,33 @@ final class GatewayTlsIT {
         put("first");
         await().atMost(PATIENCE_S, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(shown(node.httpPort())).isEqualTo("CN=first"));
+    }
+
+    @Test
+    void aCertificateWithoutAnAddressMakesTheNodeAdvertiseItsName() throws Exception {
+        Certificates certificates = new Certificates(dir);
+        Path named = certificates.identity("named", 0, "dns:localhost");
+        try (BrokerFixture single = BrokerFixture.start(
+                        dir.resolve("named"),
+                        "listeners",
+                        "PLAINTEXT://127.0.0.1:0,SSL://localhost:0",
+                        "ssl.keystore.location",
+                        named.toString(),
+                        "ssl.keystore.password",
+                        Certificates.PASSWORD);
+                Admin admin = Admin.create(Map.of(
+                        "bootstrap.servers",
+                        "localhost:" + single.address("SSL").split(":")[1],
+                        "security.protocol",
+                        "SSL",
+                        "ssl.truststore.location",
+                        certificates.trusting("trusts-named", named).toString(),
+                        "ssl.truststore.password",
+                        Certificates.PASSWORD))) {
+            assertThat(admin.describeCluster().nodes().get())
+                    .extracting(Node::host)
+                    .containsExactly("localhost");
+        }
     }
 
     private static String shown(int port) throws Exception {

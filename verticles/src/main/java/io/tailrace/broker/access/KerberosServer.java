@@ -41,6 +41,10 @@ final class KerberosServer implements SaslServer {
             while (reason.getCause() != null) {
                 reason = reason.getCause();
             }
+            if (config.keys().getKeys(config.principal()).length == 0) {
+                throw new SaslException(
+                        "the node's keytab is missing or has no key for " + config.principal(), failure);
+            }
             throw new SaslException(Objects.requireNonNullElse(reason.getMessage(), reason.toString()), failure);
         }
     }

@@ -69,6 +69,11 @@ public record KerberosConfig(
         }
         config.checkKeys(settings, key);
         config.checkRules(settings);
+        if (config.rules.equals(List.of("DEFAULT")) && !config.defaultRealm.equals(config.principal.getRealm())) {
+            settings.warning("Kerberos users of " + config.principal.getRealm()
+                    + " cannot log in, because it is not the default realm of krb5.conf;"
+                    + " name that file with TAILRACE_JVM_OPTS=-Djava.security.krb5.conf=FILE, or set " + RULES.name());
+        }
         settings.get(listener, SERVICE_NAME)
                 .filter(name -> !name.equals(config.serviceName()))
                 .ifPresent(name -> settings.warning(SERVICE_NAME.name() + " is " + name + ", but clients must use "

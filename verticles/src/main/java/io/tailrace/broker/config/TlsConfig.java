@@ -7,7 +7,10 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -40,6 +43,9 @@ public record TlsConfig(
         Set<String> cipherSuites,
         SslPrincipalMapper names,
         List<Path> files) {
+
+    /** The type of a subject alternative name (RFC 5280). */
+    private static final Integer IP_ADDRESS = 7;
 
     private static final String STORES = "JKS, PKCS12 or PEM";
 
@@ -200,15 +206,36 @@ public record TlsConfig(
         }
     }
 
-    /** Returns true if every certificate that the listener can present has expired. */
-    public boolean isExpired() {
+    /** Returns true if a certificate of the listener is valid for an IP address. */
+    public boolean namesIpAddress() {
+        for (X509Certificate certificate : certificates()) {
+            try {
+                Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+                if (names != null
+                        && names.stream().anyMatch(name -> name.getFirst().equals(IP_ADDRESS))) {
+                    return true;
+                }
+            } catch (CertificateParsingException malformed) {
+                // Clients cannot verify an address with it either.
+            }
+        }
+        return false;
+    }
+
+    private List<X509Certificate> certificates() {
         X509KeyManager store = (X509KeyManager) keys.getKeyManagers()[0];
-        List<Instant> ends = Stream.of("RSA", "EC", "EdDSA")
+        return Stream.of("RSA", "EC", "EdDSA")
                 .map(type -> store.getServerAliases(type, null))
                 .filter(Objects::nonNull)
                 .flatMap(Stream::of)
-                .map(alias -> store.getCertificateChain(alias)[0].getNotAfter().toInstant())
+                .map(alias -> store.getCertificateChain(alias)[0])
                 .toList();
+    }
+
+    /** Returns true if every certificate that the listener can present has expired. */
+    public boolean isExpired() {
+        List<Instant> ends =
+                certificates().stream().map(it -> it.getNotAfter().toInstant()).toList();
         return !ends.isEmpty() && ends.stream().allMatch(Instant.now()::isAfter);
     }
 }
