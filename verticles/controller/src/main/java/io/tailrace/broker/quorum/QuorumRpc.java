@@ -105,7 +105,19 @@ final class QuorumRpc implements RaftServerRpc {
         return target != null && transport.isGone(QuorumConfig.Voter.nodeIdOf(voter), target);
     }
 
+    /**
+     * A node that has lost its disk still gets the requests for its old id, and Ratis (3.3.0) would serve them. The node would
+     * then count as a voter whose log and vote it has forgotten, and shut its log down at the first election timeout.
+     */
+    private void checkRecipient(RaftRpcRequestProto header) throws IOException {
+        if (!header.getReplyId().equals(server.getId().toByteString())) {
+            throw new IOException(
+                    "the request is for " + header.getReplyId().toStringUtf8() + ", but this is " + server.getId());
+        }
+    }
+
     private byte[] vote(RequestVoteRequestProto request) throws IOException {
+        checkRecipient(request.getServerRequest());
         RequestVoteReplyProto reply = server.requestVote(request);
         if (request.getPreVote()) {
             firstElection.askedBy(
@@ -125,6 +137,7 @@ final class QuorumRpc implements RaftServerRpc {
     }
 
     private byte[] append(AppendEntriesRequestProto request) throws IOException {
+        checkRecipient(request.getServerRequest());
         AppendEntriesReplyProto reply = server.appendEntries(vote.toMember(request));
         kept.isIn(request.getLeaderTerm());
         vote.look(request.getServerRequest().getRaftGroupId().getId());
@@ -132,6 +145,7 @@ final class QuorumRpc implements RaftServerRpc {
     }
 
     private byte[] install(InstallSnapshotRequestProto request) throws IOException {
+        checkRecipient(request.getServerRequest());
         InstallSnapshotReplyProto reply = server.installSnapshot(request);
         vote.look(request.getServerRequest().getRaftGroupId().getId());
         return reply.toByteArray();

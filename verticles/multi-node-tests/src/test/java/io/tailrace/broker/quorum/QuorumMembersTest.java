@@ -3,11 +3,14 @@ package io.tailrace.broker.quorum;
 
 import static io.tailrace.broker.quorum.TestQuorum.voter;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.quorum.QuorumConfig.Voter;
 import io.tailrace.cluster.metadata.QuorumView;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -266,6 +269,23 @@ class QuorumMembersTest {
             assertThat(quorum.view().voters())
                     .extracting(QuorumView.Member::directoryId)
                     .containsExactly("dir1", "otherDisk", "dir3");
+        }
+    }
+
+    @Test
+    void aNodeThatLostItsDiskDoesNotCountAsItsFormerSelf() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(dir)) {
+            quorum.startVoters(3);
+            quorum.append("a");
+            int leader = quorum.leaderId();
+            int emptied = leader % 3 + 1;
+            quorum.stop(emptied);
+            quorum.startAgain(new Voter(emptied, "otherDisk", voter(emptied).address()), "again");
+            quorum.stop(emptied % 3 + 1);
+
+            assertThatThrownBy(() -> TestQuorum.append(quorum.log(leader), "b"))
+                    .isInstanceOfAny(ExecutionException.class, TimeoutException.class);
+            assertThat(quorum.listener(emptied).texts()).isEmpty();
         }
     }
 }
