@@ -154,6 +154,29 @@ class ClusterFormationTest {
     }
 
     @Test
+    void aRemovedNodeAsksAgainIfTheLeaderReachedItButDidNotAdmitIt() throws Exception {
+        List<PeerAddress> told = List.of(address(1), address(2));
+        AtomicInteger requests = new AtomicInteger();
+        node(1, told, 0)
+                .takePart(
+                        "the cluster",
+                        "directory",
+                        () -> view(1),
+                        (node, directory, at, observes) -> requests.incrementAndGet() == 1
+                                ? Future.failedFuture("no progress")
+                                : Future.succeededFuture());
+        // The old log of node 2 still names it. It learns of the leader from the attempt that fails.
+        List<QuorumView.Member> observers = List.of(new QuorumView.Member(2, "directory 2", 1, 0));
+        node(2, told, 0)
+                .takePart(
+                        "the cluster",
+                        "directory 2",
+                        () -> new QuorumView(requests.get() == 0 ? -1 : 1, 1, 1, view(1).voters(), observers),
+                        (node, directory, at, observes) -> Future.failedFuture("not the leader"));
+        Awaitility.await().atMost(PATIENCE_S, TimeUnit.SECONDS).until(() -> requests.get() >= 2);
+    }
+
+    @Test
     void newNodesWaitForTheLateNodesOfTheCluster() throws Exception {
         known.set(5);
         List<PeerAddress> told = List.of(new PeerAddress(NAME, port));

@@ -103,6 +103,9 @@ public final class ClusterFormation {
     /** Until then this node's log may name it as a member although it was unregistered while it was down. */
     private volatile boolean hasSeenLeader;
 
+    /** A leader contacts a node before it admits it. If it then gives up, the node has a leader, and its old log may name it. */
+    private volatile boolean lastJoinFailed;
+
     private String lastReason = "";
 
     /** How long this node has been without a leader of the metadata log, by its rounds. */
@@ -350,7 +353,10 @@ public final class ClusterFormation {
             waitedMs = 0;
             hasSeenLeader = true;
         }
-        boolean in = isIn(view, directoryId);
+        if (view.leaderId() == self.nodeId()) {
+            lastJoinFailed = false;
+        }
+        boolean in = isIn(view, directoryId) && !lastJoinFailed;
         int left = spared;
         if (in && view.leaderId() >= 0 && left > 0) {
             spared = left - 1;
@@ -365,7 +371,7 @@ public final class ClusterFormation {
                 })
                 .compose(leader -> (in && hasSeenLeader) || leader.isEmpty()
                         ? Future.succeededFuture()
-                        : join(leader.get(), directoryId))
+                        : join(leader.get(), directoryId).andThen(result -> lastJoinFailed = result.failed()))
                 .onFailure(failure -> LOG.info(
                         "node={} could not join the cluster yet, retrying: {}", self.nodeId(), failure.getMessage()))
                 .onComplete(any -> participateIn(in ? GREETING_MS : ROUND_MS, directoryId));
