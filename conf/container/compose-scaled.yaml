@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Any number of nodes: docker compose -f conf/container/compose-scaled.yaml up --scale tailrace=5
+# Any number of nodes: NODES=5 docker compose -f conf/container/compose-scaled.yaml up
 # Clients in the same network use tailrace:29092. On Linux, the host reaches the containers' addresses too: localhost:9092.
 # The console is on a port from 8080 on: docker compose ps
 # Data survives stop, start, and a new image, but not "down", nor the removal of a node. Change the secret.
@@ -7,7 +7,7 @@ services:
   tailrace:
     image: tailrace:latest
     build: { context: ../.., dockerfile: conf/container/Dockerfile }
-    scale: 3
+    scale: ${NODES:-3}
     restart: unless-stopped
     stop_grace_period: 60s
     ulimits: { nofile: 65536 }
@@ -18,7 +18,8 @@ services:
       TAILRACE_NODE_ID: -1
       TAILRACE_LISTENERS: INSIDE://0.0.0.0:29092
       TAILRACE_CLUSTER_LISTENER: 0.0.0.0:9192
-      TAILRACE_CLUSTER_BEGIN_NODES: 3
+      # Every node is a founder, so no second cluster begins while any of them has data.
+      TAILRACE_CLUSTER_BEGIN_NODES: ${NODES:-3}
       TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: tailrace:9192
       TAILRACE_CLUSTER_SECRET: change-me-change-me
       TAILRACE_MIN_INSYNC_REPLICAS: 2

@@ -89,11 +89,12 @@ class ContainerFilesTest {
         String name = "tailrace";
         Map<String, Object> environment = map(map(services.get(name)).get("environment"));
         assertThat(environment.replace("TAILRACE_NODE_ID", "4")).isEqualTo(-1);
+        assertThat(environment.replace("TAILRACE_CLUSTER_BEGIN_NODES", "5"))
+                .as("every node is a founder")
+                .isEqualTo(map(services.get(name)).get("scale"));
         BrokerConfig config = load(environment);
         int clusterPort = config.cluster().listener().orElseThrow().port();
         assertThat(config.cluster().bootstrap()).containsExactly(new PeerAddress(name, clusterPort));
-        assertThat(config.cluster().beginNodes())
-                .isEqualTo(map(services.get(name)).get("scale"));
         assertThat(config.listeners().advertised()).isEmpty();
 
         Map<String, Object> without = map(map(services.get("stateless")).get("environment"));
