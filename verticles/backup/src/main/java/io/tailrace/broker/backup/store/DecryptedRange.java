@@ -3,9 +3,17 @@ package io.tailrace.broker.backup.store;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 
-/** A range of an encrypted object, checked and decrypted while it is read. The stream ends with the range or with the object. */
+/**
+ * A range of an encrypted object, checked and decrypted while it is read. The stream ends with the range or with the object.
+ *
+ * <p>A read of a damaged frame throws {@link DamagedObjectException}, and the next read continues with the next frame.
+ */
 public final class DecryptedRange extends InputStream {
+
+    /** The content of one frame. Damage makes whole frames unreadable. */
+    public static final int FRAME_CONTENT_BYTES = ObjectCipher.CONTENT_BYTES;
 
     private static final int FRAMES_PER_REQUEST = 256;
 
@@ -42,7 +50,7 @@ public final class DecryptedRange extends InputStream {
         if (length == 0) {
             return 0;
         }
-        if (position == end || (contentAt >= contentBytes && !nextFrame())) {
+        if (position >= end || (contentAt >= contentBytes && !nextFrame())) {
             return -1;
         }
         int count = (int) Math.min(Math.min(length, contentBytes - contentAt), end - position);
@@ -57,7 +65,7 @@ public final class DecryptedRange extends InputStream {
         if (nextFrameAt == frames.length && !objectEnds) {
             long left = Math.ceilDiv(end, ObjectCipher.CONTENT_BYTES) - frame;
             int wanted = (int) Math.min(left, FRAMES_PER_REQUEST) * ObjectCipher.FRAME_BYTES;
-            frames = store.read(name, frame * ObjectCipher.FRAME_BYTES, wanted);
+            frames = fetch(frame, wanted);
             nextFrameAt = 0;
             objectEnds = frames.length < wanted;
         }
@@ -65,9 +73,27 @@ public final class DecryptedRange extends InputStream {
             return false;
         }
         int length = Math.min(ObjectCipher.FRAME_BYTES, frames.length - nextFrameAt);
-        contentBytes = cipher.decrypt(frame, frames, nextFrameAt, length, content);
+        try {
+            contentBytes = cipher.decrypt(frame, frames, nextFrameAt, length, content);
+        } catch (DamagedObjectException damaged) {
+            position = (frame + 1) * ObjectCipher.CONTENT_BYTES;
+            throw damaged;
+        } finally {
+            nextFrameAt += length;
+        }
         contentAt = (int) (position % ObjectCipher.CONTENT_BYTES);
-        nextFrameAt += length;
         return contentAt < contentBytes;
+    }
+
+    private byte[] fetch(long frame, int length) throws IOException {
+        try {
+            return store.read(name, frame * ObjectCipher.FRAME_BYTES, length);
+        } catch (NoSuchFileException missing) {
+            position = end;
+            throw new DamagedObjectException("the object " + name + " is missing", missing);
+        } catch (DamagedObjectException unreadable) {
+            position = (frame + length / ObjectCipher.FRAME_BYTES) * ObjectCipher.CONTENT_BYTES;
+            throw unreadable;
+        }
     }
 }

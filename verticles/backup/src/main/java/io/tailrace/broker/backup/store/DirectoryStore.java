@@ -17,8 +17,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -42,6 +44,7 @@ public final class DirectoryStore implements ObjectStore {
 
     private final Path root;
     private final long timeoutMs;
+    private final Set<Path> requiredFolders = ConcurrentHashMap.newKeySet();
     private final Deadlines deadlines = new Deadlines();
     private final ExecutorService threads = new ThreadPoolExecutor(
             0,
@@ -66,14 +69,28 @@ public final class DirectoryStore implements ObjectStore {
         return call(() -> {
             try (FileChannel file = FileChannel.open(root.resolve(name))) {
                 ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(file.size() - position, 0, length));
-                while (bytes.hasRemaining()) {
-                    if (file.read(bytes, position + bytes.position()) < 0) {
-                        throw new EOFException(name + " became shorter while it was read");
+                try {
+                    while (bytes.hasRemaining()) {
+                        if (file.read(bytes, position + bytes.position()) < 0) {
+                            throw new EOFException("it became shorter");
+                        }
                     }
+                } catch (IOException failed) {
+                    throw new DamagedObjectException(
+                            "the object " + name + " cannot be read: " + Deadlines.reason(failed), failed);
                 }
                 return bytes.array();
             }
         });
+    }
+
+    @Override
+    public void requireFolder(String folder) throws IOException {
+        Path path = root.resolve(folder);
+        requiredFolders.add(path);
+        if (!call(() -> Files.isDirectory(path))) {
+            throw new StoreLostException(path);
+        }
     }
 
     @Override
@@ -148,8 +165,11 @@ public final class DirectoryStore implements ObjectStore {
         return root.toString();
     }
 
-    private static void createDurably(Path folder) throws IOException {
+    private void createDurably(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
+            if (requiredFolders.contains(folder)) {
+                throw new StoreLostException(folder);
+            }
             createDurably(requireNonNull(folder.getParent()));
             Files.createDirectories(folder);
             SyncedFile.syncFolderOf(folder);

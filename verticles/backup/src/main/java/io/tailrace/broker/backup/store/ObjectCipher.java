@@ -55,7 +55,8 @@ final class ObjectCipher {
             cipher.init(Cipher.DECRYPT_MODE, key, nonce(frame));
             return cipher.doFinal(in, at, length, content, 0);
         } catch (GeneralSecurityException wrong) {
-            throw new IOException("the object " + name + " is damaged near byte " + frame * FRAME_BYTES, wrong);
+            throw new DamagedObjectException(
+                    "the object " + name + " is damaged near byte " + frame * FRAME_BYTES, wrong);
         }
     }
 

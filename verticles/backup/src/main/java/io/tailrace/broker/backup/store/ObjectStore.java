@@ -32,6 +32,7 @@ public interface ObjectStore extends AutoCloseable {
      * Returns a range of an object; fewer bytes, or none, where the object ends.
      *
      * @throws NoSuchFileException if there is no such object
+     * @throws DamagedObjectException if the store cannot read its own disk there
      */
     byte[] read(String name, long position, int length) throws IOException;
 
@@ -40,6 +41,14 @@ public interface ObjectStore extends AutoCloseable {
 
     /** Succeeds if the object does not exist. */
     void delete(String name) throws IOException;
+
+    /**
+     * Declares that a top-level folder has been written to, so that the store never creates it again. Only a file system needs this: without
+     * its mount, it would accept the objects on another disk.
+     *
+     * @throws StoreLostException if the folder has disappeared
+     */
+    default void requireFolder(String folder) throws IOException {}
 
     /** Fails the requests that wait, and all later ones. */
     @Override
