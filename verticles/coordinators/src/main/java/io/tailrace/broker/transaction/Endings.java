@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +66,9 @@ final class Endings {
             HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, Transaction transaction) {
         int epoch = coordinator.leaderEpoch();
         inProgress.computeIfAbsent(coordinator, first -> new HashSet<>()).add(transaction.transactionalId());
-        gate.pass(() -> markers.write(transaction, epoch, () -> coordinator.leaderEpoch() == epoch))
+        Set<TopicPartition> pending = ConcurrentHashMap.newKeySet();
+        pending.addAll(transaction.partitions());
+        gate.pass(pending, () -> markers.write(transaction, pending, epoch, () -> coordinator.leaderEpoch() == epoch))
                 .onSuccess(written -> {
                     if (written) {
                         report(coordinator, transaction);

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +27,17 @@ public final class MarkerGate {
     /** Markers that take longer are stuck, and a hold would only stop the other transactions too. */
     private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(1);
 
-    private record Hold(long id, long timerId, Promise<Void> quiet, List<Runnable> waiting) {}
+    private record Hold(long id, long timerId, Promise<Set<TopicPartition>> quiet, List<Runnable> waiting) {}
 
     /** One transaction with markers in flight; compared by identity. */
     private static final class Writing {
         final long sinceNs = System.nanoTime();
+        final Set<TopicPartition> pending;
+        boolean isStuck;
+
+        Writing(Set<TopicPartition> pending) {
+            this.pending = pending;
+        }
     }
 
     private final Vertx vertx;
@@ -40,26 +48,30 @@ public final class MarkerGate {
         this.vertx = vertx;
     }
 
-    /** Writes the markers of one transaction on the calling context: now, or when the hold ends. */
-    <T> Future<T> pass(Supplier<Future<T>> markers) {
+    /**
+     * Writes the markers of one transaction on the calling context: now, or when the hold ends.
+     *
+     * @param pending a concurrent set of the partitions that still lack their marker
+     */
+    <T> Future<T> pass(Set<TopicPartition> pending, Supplier<Future<T>> markers) {
         Writing now;
         synchronized (this) {
             if (hold != null) {
                 Context caller = vertx.getOrCreateContext();
                 Promise<T> written = Promise.promise();
                 hold.waiting().add(() -> {
-                    Writing later = begin();
+                    Writing later = begin(pending);
                     caller.runOnContext(released -> write(later, markers).onComplete(written));
                 });
                 return written.future();
             }
-            now = begin();
+            now = begin(pending);
         }
         return write(now, markers);
     }
 
-    private synchronized Writing begin() {
-        Writing writing = new Writing();
+    private synchronized Writing begin(Set<TopicPartition> pending) {
+        Writing writing = new Writing(pending);
         inFlight.add(writing);
         return writing;
     }
@@ -70,24 +82,34 @@ public final class MarkerGate {
 
     private synchronized void end(Writing writing) {
         inFlight.remove(writing);
-        if (hold != null && inFlight.isEmpty()) {
-            hold.quiet().tryComplete();
+        completeIfQuiet();
+    }
+
+    private void completeIfQuiet() {
+        if (hold != null && inFlight.stream().allMatch(it -> it.isStuck)) {
+            hold.quiet()
+                    .tryComplete(
+                            inFlight.stream().flatMap(it -> it.pending.stream()).collect(Collectors.toSet()));
         }
     }
 
-    /** Ends any earlier hold and begins this one. Completes, on any thread, when no markers are in flight. */
-    public synchronized Future<Void> hold(long id) {
+    /**
+     * Ends any earlier hold and begins this one. Completes, on any thread, when no markers are in flight.
+     *
+     * @param skipsStuck if true, the hold does not wait for stuck transactions, and returns the partitions that lack their markers
+     */
+    public synchronized Future<Set<TopicPartition>> hold(long id, boolean skipsStuck) {
         if (hold != null) {
             release(hold.id());
         }
-        if (!inFlight.isEmpty() && System.nanoTime() - inFlight.iterator().next().sinceNs > STUCK_NS) {
+        long nowNs = System.nanoTime();
+        inFlight.forEach(it -> it.isStuck = nowNs - it.sinceNs > STUCK_NS);
+        if (!skipsStuck && inFlight.stream().anyMatch(it -> it.isStuck)) {
             return Future.failedFuture("a transaction cannot write its markers");
         }
-        Promise<Void> quiet = Promise.promise();
+        Promise<Set<TopicPartition>> quiet = Promise.promise();
         hold = new Hold(id, vertx.setTimer(MAX_HOLD_MS, late -> release(id)), quiet, new ArrayList<>());
-        if (inFlight.isEmpty()) {
-            quiet.complete();
-        }
+        completeIfQuiet();
         return quiet.future();
     }
 

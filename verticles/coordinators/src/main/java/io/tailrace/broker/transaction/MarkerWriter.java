@@ -14,7 +14,6 @@ import io.tailrace.cluster.transaction.TransactionStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,12 +45,14 @@ record MarkerWriter(Vertx vertx, MetadataView metadata, int nodeId, LocalMarkers
     /**
      * Writes the markers.
      *
+     * @param pending the transaction's partitions; each is removed when it has its marker
      * @param coordinatorEpoch fences the markers of earlier coordinators
      * @param shouldRetry checked between attempts; false stops the retries
      * @return true if all partitions have the marker; never fails
      */
-    Future<Boolean> write(Transaction ending, int coordinatorEpoch, BooleanSupplier shouldRetry) {
-        Work work = new Work(ending, coordinatorEpoch, new HashSet<>(ending.partitions()));
+    Future<Boolean> write(
+            Transaction ending, Set<TopicPartition> pending, int coordinatorEpoch, BooleanSupplier shouldRetry) {
+        Work work = new Work(ending, coordinatorEpoch, pending);
         return Retry.until(
                 vertx,
                 Deadline.NEVER,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,9 +23,9 @@ final class MarkerGateTest {
     @Test
     void aHoldWaitsForMarkersUnderWay() {
         Promise<String> begun = Promise.promise();
-        gate.pass(begun::future);
+        gate.pass(Set.of(), begun::future);
 
-        Future<Void> quiet = gate.hold(1);
+        Future<?> quiet = gate.hold(1, false);
 
         assertThat(quiet.succeeded()).isFalse();
         begun.complete("written");
@@ -33,9 +34,9 @@ final class MarkerGateTest {
 
     @Test
     void aHoldThatIsNeverReleasedEndsByItselfAndDoesNotCount() {
-        gate.hold(1).await();
+        gate.hold(1, false).await();
 
-        Future<Boolean> wasStillHeld = gate.pass(() -> Future.succeededFuture(gate.release(1)));
+        Future<Boolean> wasStillHeld = gate.pass(Set.of(), () -> Future.succeededFuture(gate.release(1)));
 
         assertThat(wasStillHeld.await()).isFalse();
     }
