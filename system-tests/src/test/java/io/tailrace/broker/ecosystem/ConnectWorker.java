@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** A worker of Kafka Connect in distributed mode, as {@code connect-distributed.sh} starts one, and its REST interface. */
-final class ConnectWorker implements AutoCloseable {
+public final class ConnectWorker implements AutoCloseable {
 
     /** The group of the workers. */
     static final String GROUP = "connect-cluster";
@@ -31,7 +31,7 @@ final class ConnectWorker implements AutoCloseable {
         this.address = address;
     }
 
-    static ConnectWorker start(Path dir, String bootstrap) throws IOException {
+    public static ConnectWorker start(Path dir, String bootstrap) throws IOException {
         int port = FreePorts.one();
         // Of the timeouts, those that would make the test wait: five minutes until the tasks of a dead worker go to
         // another, by default.
@@ -71,12 +71,12 @@ final class ConnectWorker implements AutoCloseable {
         return address;
     }
 
-    String output() {
+    public String output() {
         return process.output();
     }
 
     /** Makes a connector or changes it; fails while the workers rebalance. */
-    void put(String connector, Map<String, String> config) throws IOException, InterruptedException {
+    public void put(String connector, Map<String, String> config) throws IOException, InterruptedException {
         JsonObject body = new JsonObject();
         config.forEach(body::put);
         ask(HttpRequest.newBuilder(uri("/connectors/" + connector + "/config"))
@@ -85,7 +85,7 @@ final class ConnectWorker implements AutoCloseable {
     }
 
     /** By task, which worker runs it; of those that run. */
-    Map<String, String> runningTasks() throws IOException, InterruptedException {
+    public Map<String, String> runningTasks() throws IOException, InterruptedException {
         JsonObject all = new JsonObject(ask(HttpRequest.newBuilder(uri("/connectors?expand=status"))));
         return all.fieldNames().stream()
                 .flatMap(name -> {
@@ -112,7 +112,7 @@ final class ConnectWorker implements AutoCloseable {
         return response.body();
     }
 
-    void stop() throws InterruptedException {
+    public void stop() throws InterruptedException {
         process.stop();
     }
 

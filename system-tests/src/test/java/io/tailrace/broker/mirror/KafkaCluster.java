@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -53,6 +54,11 @@ final class KafkaCluster implements AutoCloseable {
 
     /** Formats and starts all, and waits for them. The settings are lines for the brokers; the listener CLIENTS is for a test to advertise. */
     void start(String... settings) throws Exception {
+        start(id -> List.of(settings));
+    }
+
+    /** Like {@link #start(String...)}, with settings that depend on the broker's id. */
+    void start(IntFunction<List<String>> settings) throws Exception {
         for (int id = CONTROLLER; id <= brokers; id++) {
             List<String> lines = new ArrayList<>(List.of(
                     "node.id=" + id,
@@ -72,7 +78,7 @@ final class KafkaCluster implements AutoCloseable {
                     "transaction.state.log.num.partitions=" + brokers,
                     "transaction.state.log.replication.factor=" + brokers,
                     "transaction.state.log.min.isr=1"));
-            lines.addAll(id == CONTROLLER ? List.of() : List.of(settings));
+            lines.addAll(id == CONTROLLER ? List.of() : settings.apply(id));
             Files.write(Files.createDirectories(dir).resolve(id + ".properties"), lines);
             run(
                     id,

@@ -138,6 +138,11 @@ final class MirrorFaultsIT {
         assertThat(target.rejected("switch", "--quiet-ms", "1")).contains("lacks DESCRIBE on them: billing");
         target.awaitProblem("lacks DESCRIBE on them: billing");
         assertThat(target.committed("billing").get(partition).offset()).isEqualTo(7);
+
+        old.close();
+        old = startSource(FreePorts.one());
+        node.restart();
+        assertThat(target.rejected("switch", "--force")).contains("Switched 1 topic", "DESCRIBE on them: billing");
     }
 
     @Test
@@ -152,7 +157,31 @@ final class MirrorFaultsIT {
         old = startSource(FreePorts.one());
         node.restart();
         target.awaitProblem("Cannot reach the source");
-        assertThat(target.mirror("switch", "--force")).contains("Switched 1 topic", "have no copy here: early.");
+        assertThat(target.rejected("switch", "--force")).contains("Switched 1 topic", "have no copy here: early.");
+        assertThat(target.status()).containsPattern("orders +switched");
+    }
+
+    @Test
+    void aForcedSwitchNamesTheRecordsThatItLacksAlsoAfterTheSourceIsLost() throws Exception {
+        // The mirror cannot write below this reserve.
+        String reserve = Long.toString(dir.toFile().getUsableSpace() / 2 * 3);
+        try (BrokerFixture full = BrokerFixture.startToRestart(dir.resolve("full"), "log.dir.min.free.bytes", reserve);
+                MirrorClients behind = new MirrorClients(full.address())) {
+            String missing = "These copies lack records of the source: orders (lag 5).";
+            source.write(source.topic("orders", 1), "v", 5);
+            behind.mirror(source.address, "--skip", "rules");
+            behind.awaitProblem("log.dir.min.free.bytes");
+            eventually(() ->
+                    assertThat(behind.mirror("switch", "--force", "--dry-run")).contains(missing));
+
+            old.close();
+            old = startSource(FreePorts.one());
+            eventually(() ->
+                    assertThat(behind.mirror("switch", "--force", "--dry-run")).contains(missing));
+            full.restart();
+
+            assertThat(behind.rejected("switch", "--force")).contains("Switched 1 topic", missing);
+        }
     }
 
     @Test
@@ -168,7 +197,7 @@ final class MirrorFaultsIT {
         eventually(this::mirror);
         eventually(() -> assertThat(metrics()).contains("tailrace_mirror_problems 1.0"));
 
-        target.mirror("switch", "--force");
+        assertThat(target.rejected("switch", "--force")).contains("Switched 1 topic", "got after its loss: ledger.");
         assertThat(target.read(partition)).hasSize(100).endsWith("99=old99");
         assertThat(target.committed("auditors").get(partition).offset()).isEqualTo(80);
     }

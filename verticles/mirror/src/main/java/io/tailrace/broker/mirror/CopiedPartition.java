@@ -68,6 +68,9 @@ final class CopiedPartition {
     /** The mark in the metadata. */
     private @Nullable Halt storedHalt;
 
+    /** The source's end that the metadata has, or -1. */
+    private long storedSourceEnd = -1;
+
     /** A halt that this node has found, until the metadata has it. */
     private @Nullable Halt foundHalt;
 
@@ -145,8 +148,10 @@ final class CopiedPartition {
         return halt() != null;
     }
 
-    /** Takes the partition's mark from a new image. */
-    void onMark(@Nullable Halt stored) {
+    /** Takes the partition's marks from a new image. */
+    void onMarks(MirrorMarks marks) {
+        Halt stored = marks.halt(key.topicId(), key.partition());
+        storedSourceEnd = marks.sourceEnd(key.topicId(), key.partition());
         storedHalt = stored;
         foundHalt = foundHalt == stored ? null : foundHalt;
         isTruncated &= stored == Halt.TRUNCATING;
@@ -160,6 +165,11 @@ final class CopiedPartition {
             return foundHalt.name();
         }
         return isTruncated ? MirrorMarks.NONE : null;
+    }
+
+    /** Returns true if the copy lacks records, and the metadata does not show that. One stored end suffices until the copy has reached it. */
+    boolean hasUnstoredLag() {
+        return storedHalt == null && foundHalt == null && lag() > 0 && storedSourceEnd <= endOffset;
     }
 
     /** Handles a source whose log leaves this one at {@code point}. The copy may be the last one, so only the operator can give it up. */

@@ -126,6 +126,7 @@ final class MirrorCommands {
             }
             for (int index : halts.keySet()) {
                 marks.put(MirrorMarks.haltKey(topic.id(), index), Halt.TRUNCATING.name());
+                marks.put(MirrorMarks.sourceEndKey(topic.id(), index), MirrorMarks.NONE);
                 partitions.add(topic.name() + "-" + index);
             }
         }
@@ -171,9 +172,11 @@ final class MirrorCommands {
         List<ControllerRequest.TopicRef> copies = own.following().stream()
                 .map(it -> ControllerRequest.TopicRef.identified(it.id()))
                 .toList();
+        Future<Void> cleared =
+                own.mark(Map.of(MirrorMarks.UNCOPIED, MirrorMarks.NONE, MirrorMarks.PROBLEMS, MirrorMarks.NONE));
         return copies.isEmpty()
-                ? Future.succeededFuture(Optional.empty())
-                : own.change(new ControllerRequest.DeleteTopics(copies))
+                ? cleared.map(Optional.empty())
+                : cleared.compose(done -> own.change(new ControllerRequest.DeleteTopics(copies)))
                         .map(Optional.of("Deleted the copies of " + MirrorSteps.count(copies.size(), "topic") + "."));
     }
 }

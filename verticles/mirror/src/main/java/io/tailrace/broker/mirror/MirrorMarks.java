@@ -24,6 +24,9 @@ record MirrorMarks(ClusterImage image) {
     /** The key of the chosen topics that had no copy in the last round. A forced switch cannot ask the source for them. */
     static final String UNCOPIED = "uncopied";
 
+    /** The key of the other data that the last complete round could not copy, as sentences. A forced switch reports them too. */
+    static final String PROBLEMS = "problems";
+
     /** The value that removes a mark. */
     static final String NONE = "";
 
@@ -32,10 +35,16 @@ record MirrorMarks(ClusterImage image) {
     private static final String SHARE_GROUP = "share";
     private static final String BACK = "back";
     private static final String ABORT = "abort";
+    private static final String SOURCE_END = "end";
 
     /** The value is the name of a {@link Halt}. */
     static String haltKey(Uuid topicId, int partition) {
         return topicId + "/" + HALT + "/" + partition;
+    }
+
+    /** The value is an offset that the source had reached when copying failed. It shows missing records after the source is lost. */
+    static String sourceEndKey(Uuid topicId, int partition) {
+        return topicId + "/" + SOURCE_END + "/" + partition;
     }
 
     /** The value identifies the offsets that the mirror has committed; see {@link GroupPlan}. */
@@ -67,6 +76,12 @@ record MirrorMarks(ClusterImage image) {
     Halt halt(Uuid topicId, int partition) {
         String name = get(haltKey(topicId, partition));
         return name.equals(NONE) ? null : Halt.valueOf(name);
+    }
+
+    /** Returns the value of {@link #sourceEndKey}, or -1. */
+    long sourceEnd(Uuid topicId, int partition) {
+        String offset = get(sourceEndKey(topicId, partition));
+        return offset.equals(NONE) ? -1 : Long.parseLong(offset);
     }
 
     /** Returns the halted partitions of a topic, by index. */

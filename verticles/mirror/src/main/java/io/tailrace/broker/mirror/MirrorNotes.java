@@ -55,6 +55,14 @@ final class MirrorNotes {
         return problems.entrySet().stream().map(MirrorNotes::problemLine).toList();
     }
 
+    /** Returns the problems that name topics, groups or users. The others are failed requests, as a source causes while it goes down. */
+    List<String> namedProblems() {
+        return problems.entrySet().stream()
+                .filter(it -> !it.getValue().isEmpty())
+                .map(MirrorNotes::problemLine)
+                .toList();
+    }
+
     /** Returns the problems that concern one of these names. */
     List<String> problemsOf(Set<String> names) {
         return problems.entrySet().stream()

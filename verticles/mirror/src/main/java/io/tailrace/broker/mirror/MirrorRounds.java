@@ -63,11 +63,21 @@ final class MirrorRounds {
                     return copyDefinitions(topics.result(), found)
                             .compose(copied -> found.orProblem(
                                     "Offsets of groups are not copied", copyGroups(topics.result(), found)))
-                            .compose(copied -> findLateWrites(topics.result(), found))
+                            .compose(copied -> storeProblems(found))
+                            .compose(stored -> findLateWrites(topics.result(), found))
                             .mapEmpty();
                 })
                 .compose(done -> own.mark(own.marks().obsolete()));
         return found.orProblem("The mirror's last round failed", round).onSuccess(done -> publish(found));
+    }
+
+    /** A round with a failed request may have missed problems, so it does not remove the stored ones. */
+    private Future<Void> storeProblems(MirrorNotes found) {
+        List<String> named = found.namedProblems();
+        boolean isComplete = named.size() == found.problems().size();
+        return isComplete || own.marks().get(MirrorMarks.PROBLEMS).equals(MirrorMarks.NONE)
+                ? own.mark(Map.of(MirrorMarks.PROBLEMS, String.join(" ", MirrorNotes.fit(named))))
+                : Future.succeededFuture();
     }
 
     private void publish(MirrorNotes found) {

@@ -70,16 +70,18 @@ final class MirrorSwitch {
                         .map(event -> machine.on(event, System.currentTimeMillis()))
                         .onComplete(this::apply, report::fail);
             }
-            case Effect.Succeed it -> {
-                // A dry run has listed its obstacles already.
-                String text = String.join(" ", it.report());
-                report.complete(MirrorNotes.fit(Stream.concat(
-                                it.report().stream(), notes.lines().stream().filter(line -> !text.contains(line)))
-                        .distinct()
-                        .toList()));
-            }
-            case Effect.Fail it -> report.fail(new MirrorException(it.reason()));
+            case Effect.Succeed it -> report.complete(MirrorNotes.fit(withNotes(it.report())));
+            // A switch that fails may already have aborted transactions, which only the notes say.
+            case Effect.Fail it -> report.fail(new MirrorException(String.join(" ", withNotes(List.of(it.reason())))));
         }
+    }
+
+    /** Appends the notes that these lines do not already have as obstacles. */
+    private List<String> withNotes(List<String> lines) {
+        String text = String.join(" ", lines);
+        List<String> added =
+                notes.lines().stream().filter(line -> !text.contains(line)).toList();
+        return Stream.concat(lines.stream(), added.stream()).distinct().toList();
     }
 
     private static Event failed(Throwable failure) {
@@ -118,24 +120,18 @@ final class MirrorSwitch {
         return hasWork && running.isPresent() && !command.isForced();
     }
 
-    /** Selects the topics without asking the source. */
+    /** Selects the topics without depending on the source. */
     private Future<Event> surveyHere() {
         select();
         if (!command.isForced() && !copies.isEmpty()) {
             throw new MirrorException(
                     "The mirror is stopped. Start it again, or add --force to switch with what is copied.");
         }
-        List<String> obstacles = new ArrayList<>();
-        List<String> incomplete = halted(Halt.MISSED_TOMBSTONES, Map.of());
-        if (!incomplete.isEmpty()) {
-            obstacles.add("These copies may lack tombstones, so deleted keys may return: "
-                    + MirrorSteps.many(incomplete) + ".");
-        }
-        String uncopied = own.marks().get(MirrorMarks.UNCOPIED);
-        if (command.isForced() && command.topics().isEmpty() && !uncopied.equals(MirrorMarks.NONE)) {
-            obstacles.add("These topics of the source have no copy here: " + uncopied + ".");
-        }
-        return Future.succeededFuture(new Event.Surveyed(names, obstacles, !marked().isEmpty()));
+        Future<List<String>> obstacles = command.isForced()
+                ? new LeftBehind(own, running.map(MirrorRounds::source), copies)
+                        .find(command.topics().isEmpty())
+                : Future.succeededFuture(List.of());
+        return obstacles.map(found -> new Event.Surveyed(names, found, !marked().isEmpty()));
     }
 
     /** A topic may be younger than the last round, so the definitions are copied before the topics are selected. */

@@ -80,7 +80,7 @@ final class RecordCopier {
                                     it.leaderEpoch(),
                                     source.settings().emptyAtMs())
                             : known.leaderEpoch == it.leaderEpoch() ? known : known.inEpoch(it.leaderEpoch());
-                    current.onMark(marks.halt(topic.id(), it.index()));
+                    current.onMarks(marks);
                     led.put(key, current);
                 }
             }
@@ -135,7 +135,7 @@ final class RecordCopier {
         }
     }
 
-    /** Stores halts, and repeats that until the image has them. */
+    /** Stores halts and the lag of failing partitions, and retries until the image has them. */
     private void storeMarks() {
         if (isStoring) {
             return;
@@ -145,6 +145,9 @@ final class RecordCopier {
             String value = it.markToStore();
             if (value != null) {
                 marks.put(MirrorMarks.haltKey(it.key.topicId(), it.key.partition()), value);
+            }
+            if (it.hasFailedFor(LONG_PAUSE_MS) && it.hasUnstoredLag()) {
+                marks.put(MirrorMarks.sourceEndKey(it.key.topicId(), it.key.partition()), Long.toString(it.sourceEnd));
             }
         }
         if (!marks.isEmpty()) {

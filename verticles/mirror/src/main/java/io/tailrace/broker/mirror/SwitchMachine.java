@@ -92,6 +92,10 @@ final class SwitchMachine {
     private final MirrorCommand.Switch command;
     private final Set<String> obstacles = new LinkedHashSet<>();
     private final List<String> warnings = new ArrayList<>();
+
+    /** The obstacles of a forced switch. It switches the topics in spite of them, and then fails. */
+    private final List<String> leftBehind = new ArrayList<>();
+
     private State state = State.SURVEYING;
     private long deadlineMs;
     private Set<String> topics = Set.of();
@@ -162,7 +166,7 @@ final class SwitchMachine {
     private Effect onSurvey(Event.Surveyed survey) {
         topics = survey.topics();
         awaitsAbort = survey.awaitsAbort();
-        (command.isForced() ? warnings : obstacles).addAll(survey.obstacles());
+        (command.isForced() ? leftBehind : obstacles).addAll(survey.obstacles());
         if (topics.isEmpty()) {
             if (command.isDryRun()) {
                 return succeed();
@@ -287,6 +291,7 @@ final class SwitchMachine {
     }
 
     private Effect failWithObstacles() {
+        obstacles.addAll(leftBehind);
         return new Effect.Fail(String.join(" ", obstacles));
     }
 
@@ -306,8 +311,11 @@ final class SwitchMachine {
     private Effect report(String headline) {
         List<String> lines = new ArrayList<>(List.of(headline));
         obstacles.forEach(it -> lines.add("It would fail now. " + it));
+        lines.addAll(leftBehind);
         lines.addAll(warnings);
-        return new Effect.Succeed(lines);
+        return !leftBehind.isEmpty() && !command.isDryRun()
+                ? new Effect.Fail(String.join(" ", lines))
+                : new Effect.Succeed(lines);
     }
 
     private String subject() {

@@ -112,6 +112,18 @@ final class SwitchSimulationTest {
     }
 
     @Test
+    void aForcedSwitchThatLeavesDataBehindSwitchesAndThenFails() {
+        Clusters clusters = new Clusters(1);
+        clusters.failurePercent = 0;
+        clusters.obstacles = List.of("hr has no copy.");
+
+        assertThat(clusters.run(FORCED, NO_CRASH).orElseThrow())
+                .isInstanceOfSatisfying(Effect.Fail.class, it -> assertThat(it.reason())
+                        .contains("Switched 3 topics", "hr has no copy."));
+        assertThat(clusters.following()).isEmpty();
+    }
+
+    @Test
     void aDryRunChangesNothingAndListsTheObstacles() {
         Clusters clusters = new Clusters(1);
         clusters.topic("a").isOpenAtSource = true;

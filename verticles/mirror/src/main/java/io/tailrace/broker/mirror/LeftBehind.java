@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.mirror;
+
+import io.tailrace.cluster.metadata.TopicImage;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Finds the data that a forced switch is known to leave at the source. It asks the source if that still responds, and otherwise relies on the
+ * {@link MirrorMarks}.
+ *
+ * @param source empty if the mirror is stopped
+ * @param copies the topics to switch
+ */
+record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImage> copies) {
+
+    private static final long SOURCE_TIMEOUT_MS = 3_000;
+
+    /**
+     * Returns a sentence for each kind of data.
+     *
+     * @param isForAll false if the operator has named the topics, and so expects other data to stay
+     */
+    Future<List<String>> find(boolean isForAll) {
+        return sourceEnds().compose(theirs -> own.offsets(own.leaders(copies), MirrorSide.Bound.END)
+                .map(ours -> {
+                    List<String> sentences = new ArrayList<>();
+                    add(sentences, "These copies lack records of the source", lagging(theirs, ours.known()));
+                    add(
+                            sentences,
+                            "These copies may lack tombstones, so deleted keys may return",
+                            halted(Halt.MISSED_TOMBSTONES));
+                    add(
+                            sentences,
+                            "These copies lack any records that the source got after its loss",
+                            halted(Halt.SOURCE_LOST_RECORDS));
+                    if (isForAll) {
+                        addStored(sentences);
+                    }
+                    return sentences;
+                }));
+    }
+
+    private static void add(List<String> sentences, String sentence, Collection<String> names) {
+        if (!names.isEmpty()) {
+            sentences.add(sentence + ": " + MirrorSteps.many(names) + ".");
+        }
+    }
+
+    private void addStored(List<String> sentences) {
+        String uncopied = own.marks().get(MirrorMarks.UNCOPIED);
+        if (!uncopied.equals(MirrorMarks.NONE)) {
+            sentences.add("These topics of the source have no copy here: " + uncopied + ".");
+        }
+        String problems = own.marks().get(MirrorMarks.PROBLEMS);
+        if (!problems.equals(MirrorMarks.NONE)) {
+            sentences.add(problems);
+        }
+    }
+
+    /** Returns the ends that the source reports in time. A lost source is the usual reason for a forced switch, so this never fails. */
+    private Future<Map<TopicPartition, Long>> sourceEnds() {
+        if (source.isEmpty() || copies.isEmpty()) {
+            return Future.succeededFuture(Map.of());
+        }
+        return source.get()
+                .topics(copies.stream().map(TopicImage::name).toList())
+                .compose(topics -> source.get()
+                        .offsets(
+                                topics.leaders(copies.stream()
+                                        .filter(topics::hasOriginal)
+                                        .toList()),
+                                MirrorSide.Bound.END))
+                .map(MirrorSide.Offsets::known)
+                .timeout(SOURCE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .otherwise(Map.of());
+    }
+
+    /** Returns the topics that are behind, each with the number of offsets. The source's offsets in a halted partition may refer to other records. */
+    private List<String> lagging(Map<TopicPartition, Long> sourceEnds, Map<TopicPartition, Long> ends) {
+        MirrorMarks marks = own.marks();
+        Map<String, Long> lags = new HashMap<>();
+        for (TopicImage topic : copies) {
+            for (int index = 0; index < topic.partitions().size(); index++) {
+                TopicPartition partition = new TopicPartition(topic.name(), index);
+                long sourceEnd = sourceEnds.getOrDefault(partition, marks.sourceEnd(topic.id(), index));
+                long lag = sourceEnd - ends.getOrDefault(partition, sourceEnd);
+                if (lag > 0 && marks.halt(topic.id(), index) != Halt.SOURCE_LOST_RECORDS) {
+                    lags.merge(topic.name(), lag, Long::sum);
+                }
+            }
+        }
+        return lags.entrySet().stream()
+                .map(it -> it.getKey() + " (lag " + it.getValue() + ")")
+                .toList();
+    }
+
+    private List<String> halted(Halt halt) {
+        return copies.stream()
+                .filter(it -> own.marks().halts(it).containsValue(halt))
+                .map(TopicImage::name)
+                .toList();
+    }
+}
