@@ -25,7 +25,7 @@ public final class BackupProtocol {
     /** Row of the state: the size of the records. */
     public static final String BYTES = "bytes";
 
-    /** Row of the state: why the newest point is old; absent if it is not. */
+    /** Row of the state: the problems, one on each line; absent if there are none. */
     public static final String PROBLEM = "problem";
 
     /** Prefix of a row for each topic that is being restored. The value says why that stalls, or is empty. */
@@ -39,6 +39,41 @@ public final class BackupProtocol {
 
     /** Argument: the replication factor of the new topic. */
     public static final String REPLICAS = "replicas";
+
+    /** Row of the state: findings that need no action, one on each line; absent if there are none. */
+    public static final String NOTE = "note";
+
+    /** Row of the state: the start of the last complete verification, or 0. Releases that do not verify omit it. */
+    public static final String VERIFIED_MS = "verified.ms";
+
+    /** Row of the state: the number of objects that the running verification has yet to read. */
+    public static final String UNVERIFIED = "unverified";
+
+    /** Argument: restore all that is readable. */
+    public static final String PARTIAL = "partial";
+
+    /** Prefix of an argument for each setting of the new topic. */
+    public static final String CONFIG = "config.";
+
+    /** Argument: a random text. The node may then report {@link #WORKING}, and the sender repeats the request to the same node. */
+    public static final String TOKEN = "token";
+
+    public static final String WORKING = "working";
+
+    /** Begins each line of a report about data that the restore leaves out. */
+    public static final String MISSING = "Missing: ";
+
+    /** Occurs in a {@link #RESTORING} row if retrying cannot help. */
+    public static final String DAMAGED = "the backup is damaged: ";
+
+    /** Command in place of a topic's name, which cannot contain a colon: begins a verification, and reports its time. */
+    public static final String VERIFY = ":verify";
+
+    /** Command: dismisses the problems that have happened until now. */
+    public static final String CLEAR = ":clear";
+
+    /** Command: begins a new folder, and reports its id. */
+    public static final String NEW = ":new";
 
     private BackupProtocol() {}
 }

@@ -46,7 +46,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
                                 metadata.properties()::layers,
                                 nodes,
                                 markers,
-                                config.metadata().dir())));
+                                BackupKeys.spool(config))));
     }
 
     /** For the transaction coordinators of the node. */
@@ -56,7 +56,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
 
     /** @param deployed takes the id of the verticle */
     Future<?> start(MeterRegistry meters, Consumer<String> deployed) {
-        BackupMeters.register(meters, () -> verticle.map(it -> it.status().state()));
+        BackupMeters.register(meters, () -> verticle.map(BackupVerticle::status));
         return verticle.isEmpty()
                 ? Future.succeededFuture()
                 : vertx.deployVerticle(verticle.get()).onSuccess(deployed::accept);
@@ -74,13 +74,13 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
         return Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), rows.entrySet()));
     }
 
-    /** Begins to restore the topic that the resource names. */
+    /** Runs the command, or begins to restore the topic, that the resource names. */
     @Override
     public Future<IncrementalAlterConfigsResponseData> command(
             IncrementalAlterConfigsRequestData request, boolean isFromNode) {
         var topic = request.resources().iterator().next();
-        return verticle.map(it -> it.restoreTopic(
-                        topic.resourceName(), CommandConfigsApi.arguments(topic), request.validateOnly()))
+        return verticle.map(it ->
+                        it.command(topic.resourceName(), CommandConfigsApi.arguments(topic), request.validateOnly()))
                 .orElseGet(() -> Future.failedFuture("this node has no backup.to"))
                 .map(report -> new Outcome(Errors.NONE, report))
                 .otherwise(failure -> Outcome.refused(Errors.INVALID_REQUEST, String.valueOf(failure.getMessage())))

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -33,14 +34,37 @@ final class BackupVerbs {
 
     private static final long LOOK_NS = 250_000_000;
 
+    private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(15);
+
+    /** {@code backup verify} stops waiting if the status has a problem, and no object was read for this time. */
+    private static final long STALLED_NS = TimeUnit.SECONDS.toNanos(60);
+
     private BackupVerbs() {}
 
     static List<Verb> backup() {
         String about =
-                "Shows the age of the backup's newest point. The exit code is 1 if it is old, or if there is none.";
+                "Shows the backup's newest point, and when it was verified. The exit code is 1 if it has a problem.";
         return List.of(
                 new Verb("backup", "", about, BackupVerbs::status),
-                new Verb("backup status", "", about, BackupVerbs::status));
+                new Verb("backup status", "", about, BackupVerbs::status),
+                new Verb(
+                        "backup verify",
+                        "",
+                        "Has the cluster read the whole backup back now, and replace damaged objects. Waits for that, and shows the status.",
+                        BackupVerbs::verify),
+                new Verb(
+                        "backup clear",
+                        "",
+                        "Dismisses the problems that lie in the past, such as records that the backup has missed.",
+                        call -> command(call, BackupProtocol.CLEAR, "Dismissed the backup's problems until now.")),
+                new Verb(
+                        "backup new",
+                        "",
+                        "Begins a new backup with a full copy, after the store was lost. The old folder is left as it is.",
+                        call -> command(
+                                call,
+                                BackupProtocol.NEW,
+                                "The cluster begins a new backup; tailrace backup status shows it.")));
     }
 
     static List<Verb> restore() {
@@ -54,7 +78,11 @@ final class BackupVerbs {
                 Option.of("--at", "TIME", "the last point at or before this time: 10m, 18:00, 2026-12-24T18:00:00Z"),
                 Option.of("--backup", "NAME", "the backup of another cluster in the same place"),
                 Option.of("-r --replicas", "N", "replicas of each partition (as before, as far as there are nodes)"),
-                Option.flag("--dry-run", "show what would be restored")));
+                Option.flag(
+                        "--no-retention", "set retention.ms and retention.bytes to -1, so that no record is deleted"),
+                Option.of("--config", "NAME=VALUE", "a setting of the new topic, in place of the old one"),
+                Option.flag("--partial", "restore all that is readable, and list the missing offsets"),
+                Option.flag("--dry-run", "check all records, and show what would be restored")));
     }
 
     private static int status(TypedCommand call) {
@@ -62,9 +90,68 @@ final class BackupVerbs {
         try (Cluster cluster = Server.cluster(call)) {
             rows = rows(cluster);
         }
+        return show(call, requireBackup(rows));
+    }
+
+    private static Map<String, String> requireBackup(Map<String, String> rows) {
         if (rows.isEmpty()) {
             throw new CommandException("this cluster has no backup; set backup.to and backup.secret on all nodes");
         }
+        return rows;
+    }
+
+    /** Earlier releases would ignore new arguments, and take commands for topics. */
+    private static void requireVerifyingRelease(Cluster cluster) {
+        if (!requireBackup(rows(cluster)).containsKey(BackupProtocol.VERIFIED_MS)) {
+            throw new CommandException("this needs a later release; upgrade all nodes first");
+        }
+    }
+
+    private static int command(TypedCommand call, String name, String done) {
+        try (Cluster cluster = Server.cluster(call)) {
+            requireVerifyingRelease(cluster);
+            send(cluster, name, Map.of(), false);
+        }
+        return CommandOutput.say(call, done);
+    }
+
+    private static int verify(TypedCommand call) {
+        try (Cluster cluster = Server.cluster(call)) {
+            requireVerifyingRelease(cluster);
+            long requestedMs = Long.parseLong(send(cluster, BackupProtocol.VERIFY, Map.of(), false));
+            long progressNs = System.nanoTime();
+            long shownNs = progressNs;
+            String left = "";
+            Map<String, String> rows = rows(cluster);
+            while (number(rows, BackupProtocol.VERIFIED_MS).orElse(0L) < requestedMs) {
+                long nowNs = System.nanoTime();
+                if (!left.equals(rows.get(BackupProtocol.UNVERIFIED))) {
+                    left = rows.getOrDefault(BackupProtocol.UNVERIFIED, "");
+                    progressNs = nowNs;
+                } else if (nowNs - progressNs > STALLED_NS && rows.containsKey(BackupProtocol.PROBLEM)) {
+                    show(call, rows);
+                    throw new CommandException("the verification has not finished; the cluster keeps trying");
+                }
+                if (nowNs - shownNs > PROGRESS_NS) {
+                    call.err().println("Verifying: " + left + " objects left");
+                    shownNs = nowNs;
+                }
+                LockSupport.parkNanos(LOOK_NS);
+                rows = rows(cluster);
+            }
+            return show(call, rows);
+        }
+    }
+
+    private static List<String> lines(Map<String, String> rows, String row) {
+        return rows.getOrDefault(row, "").lines().toList();
+    }
+
+    private static int show(TypedCommand call, Map<String, String> rows) {
+        Optional<String> verified = number(rows, BackupProtocol.VERIFIED_MS)
+                .filter(it -> it > 0)
+                .map(it -> Instant.ofEpochMilli(it).toString());
+        long unverified = number(rows, BackupProtocol.UNVERIFIED).orElse(0L);
         Optional<Long> ageMs = number(rows, BackupProtocol.AGE_MS);
         Optional<String> point = number(rows, BackupProtocol.POINT_MS)
                 .map(it -> Instant.ofEpochMilli(it).toString());
@@ -80,6 +167,8 @@ final class BackupVerbs {
                 .map(row -> row.substring(BackupProtocol.RESTORING.length()))
                 .toList();
         shown.put("restoring", restoring);
+        shown.put("verified", verified.orElse(null));
+        shown.put("notes", lines(rows, BackupProtocol.NOTE));
         if (call.has("--json")) {
             call.out().println(Json.text(shown));
         } else {
@@ -88,8 +177,11 @@ final class BackupVerbs {
                     .println(point.map(it -> "Newest point: " + it + ", " + shown.get("ageSeconds") + " s ago, "
                                     + shown.get("bytes") + " bytes of records")
                             .orElse("There is no point yet"));
-            Optional.ofNullable(rows.get(BackupProtocol.PROBLEM))
-                    .ifPresent(it -> call.out().println("Problem: " + it));
+            call.out()
+                    .println(verified.map(it -> "Verified: " + it).orElse("Not verified yet")
+                            + (unverified > 0 ? "; now reading " + unverified + " more objects" : ""));
+            lines(rows, BackupProtocol.PROBLEM).forEach(it -> call.out().println("Problem: " + it));
+            lines(rows, BackupProtocol.NOTE).forEach(it -> call.out().println("Note: " + it));
             restoring.forEach(topic -> call.out().println("Restoring the topic " + topic));
         }
         return rows.containsKey(BackupProtocol.PROBLEM) ? 1 : 0;
@@ -113,32 +205,66 @@ final class BackupVerbs {
         return rows;
     }
 
-    private static int restoreTopic(TypedCommand call) {
-        AlterConfigsResource topic = new AlterConfigsResource()
+    /** Returns the node's report. */
+    private static String send(Cluster cluster, String name, Map<String, String> arguments, boolean dryRun) {
+        AlterConfigsResource resource = new AlterConfigsResource()
                 .setResourceType(BackupProtocol.RESOURCE_TYPE)
-                .setResourceName(call.word(0));
-        BiConsumer<String, Object> argument = (name, value) ->
-                topic.configs().add(new AlterableConfig().setName(name).setValue(value.toString()));
-        call.value("--as").ifPresent(it -> argument.accept(BackupProtocol.AS, it));
-        call.value("--backup").ifPresent(it -> argument.accept(BackupProtocol.BACKUP, it));
-        call.number("--replicas").ifPresent(it -> argument.accept(BackupProtocol.REPLICAS, it));
+                .setResourceName(name);
+        arguments.forEach((key, value) ->
+                resource.configs().add(new AlterableConfig().setName(key).setValue(value)));
+        var request = new IncrementalAlterConfigsRequestData().setValidateOnly(dryRun);
+        request.resources().add(resource);
+        var response = cluster.any(request, new IncrementalAlterConfigsResponseData())
+                .responses()
+                .getFirst();
+        check(response.errorCode(), response.errorMessage());
+        return response.errorMessage();
+    }
+
+    private static Map<String, String> restoreArguments(TypedCommand call) {
+        Map<String, String> arguments = new TreeMap<>();
+        arguments.put(BackupProtocol.TOKEN, UUID.randomUUID().toString());
+        call.value("--as").ifPresent(it -> arguments.put(BackupProtocol.AS, it));
+        call.value("--backup").ifPresent(it -> arguments.put(BackupProtocol.BACKUP, it));
+        call.number("--replicas").ifPresent(it -> arguments.put(BackupProtocol.REPLICAS, Integer.toString(it)));
         call.value("--at")
                 .map(Moment::parse)
-                .ifPresent(it ->
-                        argument.accept(BackupProtocol.AT_MS, it == Moment.LATEST ? Long.MAX_VALUE : Math.max(0, it)));
-        var request = new IncrementalAlterConfigsRequestData().setValidateOnly(call.has("--dry-run"));
-        request.resources().add(topic);
+                .map(it -> it == Moment.LATEST ? Long.MAX_VALUE : Math.max(0, it))
+                .ifPresent(it -> arguments.put(BackupProtocol.AT_MS, it.toString()));
+        if (call.has("--partial")) {
+            arguments.put(BackupProtocol.PARTIAL, "");
+        }
+        if (call.has("--no-retention")) {
+            arguments.put(BackupProtocol.CONFIG + "retention.ms", "-1");
+            arguments.put(BackupProtocol.CONFIG + "retention.bytes", "-1");
+        }
+        call.pairs("--config").forEach((key, value) -> arguments.put(BackupProtocol.CONFIG + key, value));
+        return arguments;
+    }
+
+    private static int restoreTopic(TypedCommand call) {
+        Map<String, String> arguments = restoreArguments(call);
+        boolean dryRun = call.has("--dry-run");
         try (Cluster cluster = Server.cluster(call)) {
-            var response = cluster.any(request, new IncrementalAlterConfigsResponseData())
-                    .responses()
-                    .getFirst();
-            check(response.errorCode(), response.errorMessage());
-            if (call.has("--dry-run")) {
-                return CommandOutput.say(call, response.errorMessage());
+            if (call.has("--partial") || call.has("--no-retention") || call.has("--config")) {
+                requireVerifyingRelease(cluster);
             }
-            call.err().println(response.errorMessage());
+            String report;
+            while ((report = send(cluster, call.word(0), arguments, dryRun)).equals(BackupProtocol.WORKING)) {
+                call.err().println("Reading the backup...");
+            }
+            boolean isIncomplete = report.lines().anyMatch(line -> line.startsWith(BackupProtocol.MISSING));
+            if (dryRun) {
+                CommandOutput.say(call, report);
+                return isIncomplete ? 1 : 0;
+            }
+            call.err().println(report);
             String name = call.value("--as").orElse(call.word(0));
             awaitRecords(call, cluster, name);
+            if (isIncomplete) {
+                throw new CommandException(
+                        name + " is restored and accepts producers, but without the missing data above");
+            }
             return CommandOutput.say(call, "Restored " + name + ".");
         }
     }
@@ -148,6 +274,10 @@ final class BackupVerbs {
         String shown = "";
         String problem;
         while ((problem = rows(cluster).get(BackupProtocol.RESTORING + topic)) != null) {
+            if (problem.contains(BackupProtocol.DAMAGED)) {
+                throw new CommandException(problem + ". Delete the topic " + topic
+                        + ". Then restore all that is readable with --partial, or choose another point with --at");
+            }
             if (!problem.isEmpty() && !problem.equals(shown)) {
                 call.err().println("Retrying: " + problem + ". To give up, delete the topic.");
                 shown = problem;

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -96,6 +97,71 @@ final class BackupClusterIT {
             assertThat(records(node, INPUT).getLast()).endsWith("k=later");
             assertThat(position(admin, "ahead").offset()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void aPartitionWithoutALeaderDoesNotStopThePointsOfAClusterWithTransactions() throws Exception {
+        Backups backups = new Backups(dir.resolve("backup"));
+        AtomicReference<Instant> point = new AtomicReference<>();
+        String[] impatient = {"backup.partition.wait.ms", "0"};
+        List<BrokerFixture> cluster = new ArrayList<>(start(
+                "old",
+                nodes().stream()
+                        .map(own -> backups.settings(Stream.concat(Stream.of(own), Stream.of(impatient))
+                                .toArray(String[]::new)))
+                        .toList(),
+                1));
+        try (Admin admin = cluster.getFirst().admin();
+                KafkaProducer<byte[], byte[]> producer = cluster.getFirst().producer("transactional.id", "pay")) {
+            Awaitility.await()
+                    .atMost(Backups.PATIENCE)
+                    .until(() -> admin.describeCluster().nodes().get().size() == 3);
+            admin.createTopics(List.of(
+                            new NewTopic(LONELY.topic(), Map.of(0, List.of(3))),
+                            new NewTopic(INPUT.topic(), Map.of(0, List.of(1)))))
+                    .all()
+                    .get();
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(record(LONELY, "k", "split")).get();
+            producer.send(record(INPUT, "k", "split")).get();
+            awaitWholePoint(backups);
+            cluster.removeLast().close();
+            producer.commitTransaction(); // its marker can never reach the lonely partition
+            try (KafkaProducer<byte[], byte[]> plain = cluster.getFirst().producer()) {
+                plain.send(record(INPUT, "k", "later")).get();
+            }
+            Backups.awaitStatus(cluster.getFirst(), "Problem: ", "(lonely-0 has no leader)", "exit 1");
+            Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> {
+                point.set(backups.awaitPoint());
+                assertThat(backups.restore(
+                                dir.resolve("unused"),
+                                "--dry-run",
+                                "--at",
+                                point.get().toString()))
+                        .contains("lonely-0 had no leader"); // and no other partition
+            });
+        } finally {
+            together(cluster.stream().<Runnable>map(it -> it::close).toList());
+        }
+
+        String at = point.get().toString();
+        assertThat(backups.restore(dir.resolve("new"), "--at", at))
+                .contains("failed: the point is partial", "--partial", "last whole point with --at");
+        assertThat(backups.restore(dir.resolve("new"), "--at", at, "--partial")).contains("Restored node 1");
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("new"))) {
+            assertThat(values(records(node, INPUT), "k")).containsExactly("split", "later");
+            assertThat(records(node, LONELY)).isEmpty();
+        }
+    }
+
+    private void awaitWholePoint(Backups backups) {
+        Awaitility.await().atMost(Backups.PATIENCE).untilAsserted(() -> assertThat(backups.restore(
+                        dir.resolve("unused"),
+                        "--dry-run",
+                        "--at",
+                        backups.awaitPoint().toString()))
+                .contains("All records can be read"));
     }
 
     /** The restored cluster has had no transaction, so its points go on. A group has read more than the backup has. */

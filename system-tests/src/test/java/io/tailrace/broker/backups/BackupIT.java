@@ -2,6 +2,8 @@
 package io.tailrace.broker.backups;
 
 import static io.tailrace.broker.backups.Backups.command;
+import static io.tailrace.broker.backups.Backups.copy;
+import static io.tailrace.broker.backups.Backups.files;
 import static io.tailrace.broker.backups.Backups.record;
 import static io.tailrace.broker.backups.Backups.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -109,7 +111,7 @@ final class BackupIT {
                 oldProducerId = producerIds(old, PAYMENTS).getFirst();
             }
         }
-        assertThat(backups.restore(dir.resolve("new"), "--at", last.toString()))
+        assertThat(backups.restore(dir.resolve("new"), "--at", last.toString(), "--skip-schema-ids", "100000"))
                 .contains("Restored node 1", "and 1 markers");
         restored = BrokerFixture.start(dir.resolve("new"), RULES);
         admin = restored.admin();
@@ -191,6 +193,22 @@ final class BackupIT {
     void skipsTheSchemaIdsThatTheOldClusterMayHaveAssignedLater() {
         assertThat(register(restored, "int")).isEqualTo(1);
         assertThat(register(restored, "long")).isEqualTo(100_002);
+    }
+
+    @Test
+    void aSecondRestoreOfAPointSkipsMoreSchemaIdsThanTheFirst() {
+        int first = registerAfterRestore("first");
+        Instant restoredAt = Instant.now();
+        Awaitility.await().until(() -> Instant.now().isAfter(restoredAt.plusSeconds(1)));
+
+        assertThat(first).isGreaterThanOrEqualTo(100_002).isLessThan(registerAfterRestore("second"));
+    }
+
+    private int registerAfterRestore(String name) {
+        assertThat(backups.restore(dir.resolve(name))).contains("Restored node 1");
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve(name))) {
+            return register(node, "long");
+        }
     }
 
     private static int register(BrokerFixture node, String type) {
@@ -367,19 +385,5 @@ final class BackupIT {
                 .map(it -> it.producerId())
                 .sorted()
                 .toList();
-    }
-
-    private static List<Path> files(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            return all.filter(Files::isRegularFile).toList();
-        }
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        for (Path file : files(from)) {
-            Path target = to.resolve(from.relativize(file));
-            Files.createDirectories(target.getParent());
-            Files.copy(file, target);
-        }
     }
 }

@@ -2,6 +2,7 @@
 package io.tailrace.broker.backups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.BrokerFixture;
@@ -16,6 +17,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,11 +40,20 @@ record Backups(Path place) {
     /** For a node that writes here; {@code more} are pairs of key and value. */
     String[] settings(String... more) {
         Stream<String> own = Stream.of(
-                "backup.to", place.toString(),
-                "backup.secret", SECRET,
-                "backup.interval.ms", "50",
-                "offsets.topic.num.partitions", "2",
-                "transaction.state.log.num.partitions", "2");
+                "backup.to",
+                place.toString(),
+                "backup.secret",
+                SECRET,
+                "backup.interval.ms",
+                "50",
+                "backup.partition.wait.ms",
+                "3600000", // a slow machine must not make points partial
+                "backup.verify.bytes.per.second",
+                "1000000000",
+                "offsets.topic.num.partitions",
+                "2",
+                "transaction.state.log.num.partitions",
+                "2");
         return Stream.concat(own, Stream.of(more)).toArray(String[]::new);
     }
 
@@ -97,6 +108,26 @@ record Backups(Path place) {
                 .run(Stream.concat(Stream.of(words), Stream.of("-s", node.address()))
                         .toArray(String[]::new));
         return printed.toString(UTF_8) + "exit " + code.orElseThrow();
+    }
+
+    /** Waits until {@code tailrace backup status} prints all of these texts. */
+    static void awaitStatus(BrokerFixture node, String... texts) {
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(command(node, "backup", "status"))
+                .contains(texts));
+    }
+
+    static List<Path> files(Path root) throws IOException {
+        try (Stream<Path> all = Files.walk(root)) {
+            return all.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
+
+    static void copy(Path from, Path to) throws IOException {
+        for (Path file : files(from)) {
+            Path target = to.resolve(from.relativize(file));
+            Files.createDirectories(target.getParent());
+            Files.copy(file, target);
+        }
     }
 
     /** The committed records of a partition as {@code offset:key=value}. */

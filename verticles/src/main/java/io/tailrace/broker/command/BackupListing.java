@@ -3,8 +3,10 @@ package io.tailrace.broker.command;
 
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
+import io.tailrace.broker.backup.format.Incident;
 import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.restore.PointSurvey;
 import io.tailrace.broker.backup.restore.RestoredCluster;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.cluster.access.AccessImage;
@@ -22,10 +24,10 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 
-/** What {@code tailrace restore --list} prints. */
+/** Prints the output of {@code tailrace restore --list}. */
 record BackupListing(PrintWriter out) {
 
-    /** Each needs a catalog to be read. */
+    /** Limits the listed deletions, because each one requires reading a catalog. */
     private static final int MAX_DELETIONS = 50;
 
     void print(ObjectStore store, String secret, Optional<String> only) throws IOException {
@@ -51,27 +53,62 @@ record BackupListing(PrintWriter out) {
             out.println("Backup " + folder.name() + ": no complete point");
             return;
         }
-        Catalog newest = folder.read(points.getLast());
+        Optional<RestorePoint> readable = RestorePoint.newest(folder, points, Long.MAX_VALUE, reportedBelow -> {});
+        if (readable.isEmpty()) {
+            out.println("Backup " + folder.name() + ": none of its " + points.size() + " points is readable");
+            return;
+        }
+        Catalog newest = readable.get().catalog();
+        PointSurvey survey = PointSurvey.of(folder, points, newest);
         out.printf(
-                "Backup %s of cluster %s, nodes %s%n  %d points from %s to %s%n  newest: %s%n",
+                "Backup %s of cluster %s, nodes %s%n  %s%n",
                 folder.name(),
                 newest.image().clusterId(),
                 RestoredCluster.nodesOf(newest.image()),
-                points.size(),
-                Instant.ofEpochMilli(points.getFirst().timeMs()),
-                Instant.ofEpochMilli(points.getLast().timeMs()),
-                contents(newest));
+                survey.usable().isEmpty() ? "no point is intact" : span(survey.usable()));
+        printDamaged(points, Set.copyOf(survey.damaged()));
+        out.println("  newest: " + contents(newest));
+        if (newest.isPartial()) {
+            out.println("  the newest point is partial. " + newest.partialChoices());
+        }
+        newest.health().stream()
+                .flatMap(it -> it.incidents().stream())
+                .filter(Incident::isProblem)
+                .forEach(it -> out.println("  problem: " + it.message()));
         Set<Uuid> seen = new HashSet<>(newest.image().topicNames().keySet());
-        for (PointName point : RestorePoint.lastOfEachTopic(all).reversed().stream()
+        for (PointName last : RestorePoint.lastOfEachTopic(all).reversed().stream()
                 .limit(MAX_DELETIONS)
                 .toList()) {
-            for (TopicImage topic : new TreeMap<>(folder.read(point).image().topics()).values()) {
-                if (seen.add(topic.id())) {
-                    out.println(
-                            "  deleted topic " + topic.name() + ": last point " + Instant.ofEpochMilli(point.timeMs()));
+            RestorePoint.newest(folder, points, last.timeMs(), reportedAbove -> {})
+                    .ifPresent(point -> printDeleted(point, seen));
+        }
+    }
+
+    /** Prints a line for each sequence of damaged points. */
+    private void printDamaged(List<PointName> points, Set<PointName> damaged) {
+        int first = 0;
+        for (int next = 0; next <= points.size(); next++) {
+            if (next == points.size() || !damaged.contains(points.get(next))) {
+                if (first < next) {
+                    out.println("  damaged: " + span(points.subList(first, next)));
                 }
+                first = next + 1;
             }
         }
+    }
+
+    private void printDeleted(RestorePoint point, Set<Uuid> seen) {
+        for (TopicImage topic : new TreeMap<>(point.catalog().image().topics()).values()) {
+            if (seen.add(topic.id())) {
+                out.println("  deleted topic " + topic.name() + ": last point " + point.time());
+            }
+        }
+    }
+
+    private static String span(List<PointName> points) {
+        return points.size() + " points from "
+                + Instant.ofEpochMilli(points.getFirst().timeMs()) + " to "
+                + Instant.ofEpochMilli(points.getLast().timeMs());
     }
 
     static String contents(Catalog catalog) {

@@ -4,9 +4,13 @@ package io.tailrace.broker.command;
 import static java.util.Objects.requireNonNull;
 
 import io.tailrace.broker.backup.BackupRules;
+import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.restore.Findings;
 import io.tailrace.broker.backup.restore.NodeRestore;
+import io.tailrace.broker.backup.restore.RestoreOptions;
 import io.tailrace.broker.backup.restore.RestoredCluster;
+import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.config.BackupKeys;
@@ -16,7 +20,10 @@ import io.tailrace.broker.config.KnownKeys;
 import io.tailrace.client.cli.text.Moment;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
+import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.log.disk.StorageException;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -26,9 +33,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,6 +55,11 @@ import picocli.CommandLine.Spec;
             "For one topic of a running cluster, see: tailrace restore topic --help"
         })
 public final class RestoreCommand implements Callable<Integer> {
+
+    private static final String CHOICES =
+            "restore all that is readable with --partial, or choose another point with --list and --at";
+
+    private static final int MAX_SCHEMA_IDS_TO_SKIP = 500_000_000;
 
     @Mixin
     private ConfigOptions options = new ConfigOptions();
@@ -74,6 +89,21 @@ public final class RestoreCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "reads and checks all records of the point, and writes nothing")
     private boolean dryRun;
 
+    @Option(names = "--partial", description = "restores all that is readable, and lists the missing offsets")
+    private boolean partial;
+
+    @Option(
+            names = "--no-retention",
+            description = "sets retention.ms and retention.bytes of all topics to -1, so that no record is deleted")
+    private boolean noRetention;
+
+    @Option(
+            names = "--skip-schema-ids",
+            paramLabel = "N",
+            description =
+                    "how many schema ids to leave unused; else 100,000 and one for each second of the backup's age")
+    private @Nullable Integer schemaIdsToSkip;
+
     @Spec
     private @Nullable CommandSpec spec;
 
@@ -97,9 +127,16 @@ public final class RestoreCommand implements Callable<Integer> {
             if (list) {
                 new BackupListing(out).print(store, rules.secret(), Optional.ofNullable(backup));
             } else {
-                restore(RestorePoint.find(store, rules.secret(), Optional.ofNullable(backup), atMs), config, out);
+                Consumer<String> warnings = warning -> out.println("Warning: " + warning);
+                restore(
+                        RestorePoint.find(store, rules.secret(), Optional.ofNullable(backup), atMs, warnings),
+                        config,
+                        out);
             }
             return 0;
+        } catch (DamagedObjectException damaged) {
+            throw new RefusedException(damaged.getMessage() + ". Empty the data directories. Then " + CHOICES
+                    + "; --dry-run lists all damage");
         } catch (IOException | StorageException failed) {
             throw new RefusedException(Deadlines.reason(failed));
         } finally {
@@ -123,12 +160,24 @@ public final class RestoreCommand implements Callable<Integer> {
     private void restore(RestorePoint point, BrokerConfig config, PrintWriter out) throws IOException {
         int self = config.node().id();
         SortedSet<Integer> all = nodes(point, config);
-        ClusterImage cluster = RestoredCluster.of(point, all, System.currentTimeMillis());
+        long nowMs = System.currentTimeMillis();
+        ClusterImage restored = RestoredCluster.of(point, all, nowMs);
+        ClusterImage cluster = noRetention ? RestoreOptions.withoutRetention(restored) : restored;
+        ConfigLayers layers =
+                ConfigLayers.of(cluster, self, ConfigSchema.of(KnownKeys.definition()), config.explicit());
+        RestoreOptions choices = new RestoreOptions(partial, schemaIdsToSkip(point, nowMs));
         out.println("Point " + point.time() + " of backup " + point.folder().name() + ": "
                 + BackupListing.contents(point.catalog()));
+        checkPartial(point.catalog(), out);
         out.flush();
         if (dryRun) {
             NodeRestore.Totals totals = NodeRestore.verify(point, any -> true);
+            report(totals.findings(), point, cluster, layers, out);
+            int missing = totals.findings().missing().size();
+            if (missing > 0) {
+                throw new RefusedException(
+                        missing + " ranges of offsets cannot be read. Nothing was written. You can " + CHOICES);
+            }
             out.printf(
                     "All records can be read. A restore to node %s would write %d markers to abort open transactions. Nothing was written.%n",
                     text(all), totals.abortedTransactions());
@@ -138,22 +187,96 @@ public final class RestoreCommand implements Callable<Integer> {
             throw new RefusedException("this is node " + self + ", but the cluster is restored to the nodes "
                     + text(all) + ". Set node.id, or name all nodes with --nodes");
         }
-        ConfigLayers layers =
-                ConfigLayers.of(cluster, self, ConfigSchema.of(KnownKeys.definition()), config.explicit());
         NodeRestore.Totals totals = NodeRestore.restore(
                 point,
                 cluster,
                 new NodeRestore.Destination(
-                        self, config.storage().dirs(), config.metadata().dir(), layers));
+                        self, config.storage().dirs(), config.metadata().dir(), layers),
+                choices);
+        report(totals.findings(), point, cluster, layers, out);
         out.printf(
-                "Restored node %d: %d partitions with %s, and %d markers that abort open transactions.%n",
-                self, totals.partitions(), BackupListing.size(totals.bytes()), totals.abortedTransactions());
+                "Restored node %d%s: %d partitions with %s, and %d markers that abort open transactions.%n",
+                self,
+                totals.findings().missing().isEmpty() ? "" : " without the missing offsets",
+                totals.partitions(),
+                BackupListing.size(totals.bytes()),
+                totals.abortedTransactions());
         if (all.size() > 1) {
             out.printf(
-                    "Before any node starts, run this on each of the other nodes:%n  tailrace restore%s --backup %s --at %s --nodes %s%n",
-                    from == null ? "" : " --from " + from, point.folder().name(), point.time(), text(all));
+                    "Before any node starts, run this on each of the other nodes:%n  tailrace restore%s --backup %s --at %s --nodes %s%s%n",
+                    from == null ? "" : " --from " + from,
+                    point.folder().name(),
+                    point.time(),
+                    text(all),
+                    (partial ? " --partial" : "")
+                            + (noRetention ? " --no-retention" : "")
+                            + " --skip-schema-ids " + choices.schemaIdsToSkip());
         } else {
             out.println("Start it with: tailrace start");
+        }
+        int missing = totals.findings().missing().size();
+        if (missing > 0) {
+            throw new RefusedException(
+                    "the node is restored and can start, but " + missing + " ranges of offsets are missing");
+        }
+    }
+
+    /**
+     * The default grows by one for each second since the day on which the backup began. So a second restore does not repeat the ids of the
+     * first, unless that cluster has registered more than one schema a second.
+     */
+    private int schemaIdsToSkip(RestorePoint point, long nowMs) {
+        if (schemaIdsToSkip != null) {
+            if (schemaIdsToSkip < 0 || schemaIdsToSkip > MAX_SCHEMA_IDS_TO_SKIP) {
+                throw new ConfigException(List.of("--skip-schema-ids must be 0 to " + MAX_SCHEMA_IDS_TO_SKIP));
+            }
+            return schemaIdsToSkip;
+        }
+        long seconds = (nowMs - point.folder().firstDayMs().orElse(point.name().timeMs())) / 1_000;
+        return Math.clamp(
+                RestoreOptions.MIN_SCHEMA_IDS_TO_SKIP + seconds,
+                RestoreOptions.MIN_SCHEMA_IDS_TO_SKIP,
+                MAX_SCHEMA_IDS_TO_SKIP);
+    }
+
+    private void checkPartial(Catalog catalog, PrintWriter out) {
+        if (!catalog.isPartial()) {
+            return;
+        }
+        String risk = "is partial: it lacks records of these partitions, and may have only a part of a transaction.";
+        if (!partial) {
+            throw new RefusedException("the point " + risk + " " + catalog.partialChoices());
+        }
+        out.println("Warning: The point " + risk);
+    }
+
+    private static void report(
+            Findings findings, RestorePoint point, ClusterImage cluster, ConfigLayers layers, PrintWriter out) {
+        findings.missing().forEach(line -> out.println("Missing: " + line));
+        long nowMs = System.currentTimeMillis();
+        List<String> expiring = new ArrayList<>();
+        for (TopicImage old : new TreeMap<>(point.catalog().image().topics()).values()) {
+            Optional<TopicImage> topic = cluster.topic(old.id());
+            if (topic.isEmpty() && !Topic.isInternal(old.name())) {
+                out.println("Warning: The topic " + old.name() + " is left out, because it was being restored itself.");
+            }
+            topic.map(it -> TopicConfigs.logConfig(layers, it.configs()).retention())
+                    .filter(retention -> findings.exceeds(old, retention, nowMs))
+                    .ifPresent(exceeded -> expiring.add(old.name()));
+        }
+        List<String> copies = point.catalog().image().topics().values().stream()
+                .filter(it -> MirrorState.follows(it) && cluster.topic(it.id()).isPresent())
+                .map(TopicImage::name)
+                .sorted()
+                .toList();
+        if (!copies.isEmpty()) {
+            out.println("Warning: These copies of a mirror return as ordinary, writable topics: "
+                    + String.join(", ", copies) + ". To mirror them again, delete them first.");
+        }
+        if (!expiring.isEmpty()) {
+
+            out.println("Warning: After the start, retention will delete records of " + String.join(", ", expiring)
+                    + ". To keep them, restore into empty directories with --no-retention.");
         }
     }
 

@@ -7,6 +7,7 @@ import io.tailrace.broker.backup.store.S3Login;
 import io.tailrace.broker.backup.store.StoreAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +47,28 @@ public final class BackupKeys {
             "milliseconds",
             "A request to the backup's store fails when it makes no progress for this time.");
 
+    static final Key<Long> PARTITION_WAIT = Key.number(
+            "backup.partition.wait.ms",
+            30_000,
+            0,
+            "milliseconds",
+            "How long points wait for a partition that cannot be copied. Partial points then continue without it.");
+    static final Key<Long> VERIFY_INTERVAL = Key.number(
+            "backup.verify.interval.ms",
+            86_400_000,
+            10,
+            "milliseconds",
+            "How often the controller reads the whole backup back, and replaces damaged objects.");
+    static final Key<Long> VERIFY_RATE = Key.number(
+            "backup.verify.bytes.per.second",
+            16 << 20,
+            1_024,
+            "bytes",
+            "The maximum rate at which the controller reads the backup back.");
+    static final Key<Optional<String>> SPOOL_DIR = Key.optional(
+            "backup.spool.dir",
+            "a directory",
+            "Holds one object of up to 128 MiB on its way to a bucket; best on another file system than the logs. Empty: beside the metadata log.");
     static final Key<Optional<String>> ENDPOINT = Key.matching(
             "backup.s3.endpoint",
             "(https?://[A-Za-z0-9.:\\[\\]-]+/?)?",
@@ -79,6 +102,10 @@ public final class BackupKeys {
             INTERVAL,
             RETENTION,
             TIMEOUT,
+            PARTITION_WAIT,
+            VERIFY_INTERVAL,
+            VERIFY_RATE,
+            SPOOL_DIR,
             ENDPOINT,
             REGION,
             KEY_ID,
@@ -95,6 +122,14 @@ public final class BackupKeys {
         return from(checkedBefore, config.storage());
     }
 
+    /** Returns the directory for objects on their way to a bucket. */
+    public static Path spool(BrokerConfig config) {
+        return Optional.ofNullable(config.explicit().get(SPOOL_DIR.name()))
+                .filter(dir -> !dir.isBlank())
+                .map(Path::of)
+                .orElse(config.metadata().dir());
+    }
+
     static Optional<BackupRules> from(Settings settings, StorageConfig storage) {
         Optional<String> to = settings.get(TO);
         if (to.isEmpty()) {
@@ -108,8 +143,22 @@ public final class BackupKeys {
         long intervalMs = settings.get(INTERVAL);
         long retentionMs = settings.get(RETENTION);
         long timeoutMs = settings.get(TIMEOUT);
+        long partitionWaitMs = settings.get(PARTITION_WAIT);
+        long verifyIntervalMs = settings.get(VERIFY_INTERVAL);
+        long verifyRate = settings.get(VERIFY_RATE);
+        settings.get(SPOOL_DIR)
+                .filter(dir -> !Files.isDirectory(Path.of(dir)))
+                .ifPresent(dir -> settings.problem("backup.spool.dir = " + dir + ": there is no such directory"));
         return (to.get().contains("://") ? bucket(to.get(), settings) : directory(to.get(), settings, storage))
-                .map(address -> new BackupRules(address, secret, intervalMs, retentionMs, timeoutMs));
+                .map(address -> new BackupRules(
+                        address,
+                        secret,
+                        intervalMs,
+                        retentionMs,
+                        timeoutMs,
+                        partitionWaitMs,
+                        verifyIntervalMs,
+                        verifyRate));
     }
 
     private static Optional<StoreAddress> directory(String to, Settings settings, StorageConfig storage) {

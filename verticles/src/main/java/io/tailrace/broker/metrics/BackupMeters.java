@@ -4,6 +4,7 @@ package io.tailrace.broker.metrics;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.backup.BackupState;
+import io.tailrace.broker.backup.BackupStatus;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -12,7 +13,8 @@ public final class BackupMeters {
 
     private BackupMeters() {}
 
-    public static void register(MeterRegistry registry, Supplier<Optional<BackupState>> state) {
+    public static void register(MeterRegistry registry, Supplier<Optional<BackupStatus>> status) {
+        Supplier<Optional<BackupState>> state = () -> status.get().map(BackupStatus::state);
         long startedMs = System.currentTimeMillis();
         Gauge.builder("tailrace.backup.age.seconds", () -> state.get()
                         .map(it -> it.lastWholeMs() > 0 ? it.lastWholeMs() : startedMs)
@@ -25,6 +27,18 @@ public final class BackupMeters {
                         "tailrace.backup.bytes",
                         () -> state.get().map(it -> (double) it.bytes()).orElse(Double.NaN))
                 .description("Bytes of the records in the newest state of the backup")
+                .register(registry);
+        Gauge.builder("tailrace.backup.verified.age.seconds", () -> state.get()
+                        .map(it -> it.verifiedMs() > 0 ? it.verifiedMs() : startedMs)
+                        .map(sinceMs -> Math.max(0, System.currentTimeMillis() - sinceMs) / 1e3)
+                        .orElse(Double.NaN))
+                .description(
+                        "Time since the last complete verification of the backup began; without one, since the node started")
+                .register(registry);
+        Gauge.builder("tailrace.backup.problems", () -> status.get()
+                        .map(it -> (double) it.problemCount(System.currentTimeMillis()))
+                        .orElse(Double.NaN))
+                .description("Problems that tailrace backup status shows")
                 .register(registry);
     }
 }

@@ -6,6 +6,7 @@ import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.PartitionKey;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -16,15 +17,19 @@ sealed interface BackupCall {
     record AwaitCoordinators(long imageVersion) implements BackupCall {}
 
     /** Returns {@link Confirmed} when no transaction of the node has only some of its markers. No more markers are written until the release. */
-    record HoldMarkers(long hold) implements BackupCall {}
+    record HoldMarkers(long hold, boolean skipsStuck) implements BackupCall {}
+
+    /** Replaces {@link Confirmed} if the hold has skipped transactions that cannot write their markers to these partitions. */
+    record StuckMarkers(List<TopicPartition> partitions) implements BackupCall {}
 
     /** Returns {@link Confirmed} if the hold has lasted until now. */
     record ReleaseMarkers(long hold) implements BackupCall {}
 
     /** Returns {@link FoundOffsets}: the high watermarks, or the log starts, of partitions that the node leads. */
-    record FindOffsets(long imageVersion, List<ListOffsets.Part> parts) implements BackupCall {}
+    record FindOffsets(long imageVersion, List<ListOffsets.Part> parts, boolean skipsUnavailable)
+            implements BackupCall {}
 
-    /** In the order of the request. */
+    /** The offsets in the order of the request; -1 for an unavailable partition that was skipped. */
     record FoundOffsets(List<Long> offsets) implements BackupCall {}
 
     /**
@@ -38,8 +43,16 @@ sealed interface BackupCall {
     /**
      * @param lastEpoch of the batch before {@code from}, to detect a truncation; or -1
      * @param lifetime only ranges with the same text share an object, so that records that stay do not keep those that expire
+     * @param lastChecksum of the batch before {@code from}, if the leader must compare it; else 0
      */
-    record Wanted(PartitionKey partition, int leaderEpoch, long from, int lastEpoch, long to, String lifetime) {}
+    record Wanted(
+            PartitionKey partition,
+            int leaderEpoch,
+            long from,
+            int lastEpoch,
+            long to,
+            String lifetime,
+            long lastChecksum) {}
 
     /**
      * @param ranges results for the first ranges of the request
@@ -48,11 +61,17 @@ sealed interface BackupCall {
     record Uploaded(List<Reached> ranges, String failure) implements BackupCall {}
 
     /**
-     * @param error OFFSET_OUT_OF_RANGE if the log does not continue what the store has
+     * @param error OFFSET_OUT_OF_RANGE if the log does not continue the copy; INVALID_RECORD if its batch before the range is another one
      * @param extents from the start of the range, without gaps; they may end before the range does
      * @param compactedAt the highest high watermark at which batches with missing records were read; -1 if there were none
+     * @param lastChecksum of the last batch in the extents; 0 if unknown
      */
-    record Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt) {}
+    record Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt, long lastChecksum) {
+
+        Reached withError(Errors changed) {
+            return new Reached(changed, extents, lastEpoch, compactedAt, lastChecksum);
+        }
+    }
 
     /** The controller sends this to all nodes after each attempt. */
     record CurrentState(BackupState state) implements BackupCall {}

@@ -2,43 +2,31 @@
 package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.BackupFolder;
-import io.tailrace.broker.backup.format.Catalog;
-import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.store.Deadlines;
-import io.tailrace.cluster.config.TopicConfigs;
-import io.tailrace.cluster.metadata.ConfigTarget;
-import io.tailrace.cluster.metadata.ControllerRequest;
-import io.tailrace.cluster.metadata.MirrorState;
+import io.tailrace.broker.backup.store.StoreLostException;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.HexFormat;
-import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes a point in each interval while this node is the controller, on a thread of its own, and sweeps the folder on another. */
-final class BackupLoop {
+/** Gives the {@link BackupDriver} its threads: calls it once in each interval while this node is the controller, and logs its failures. */
+final class BackupLoop implements BackupDriver.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupLoop.class);
 
     private static final long FIRST_RETRY_MS = 100;
+    private static final long VERIFY_RETRY_MS = 1_000;
     private static final long COMPACTED_SLACK_BYTES = 16 << 20;
 
-    /** Elections and new topics cost a few attempts; only more failures in a row are logged. */
+    /** Elections and new topics cost a few attempts, so only this many failures in a row are logged. */
     private static final int QUIET_FAILURES = 7;
 
     private final BackupRules rules;
@@ -48,23 +36,28 @@ final class BackupLoop {
     private final Deadlines deadlines;
     private final Supplier<BackupState> state;
     private final Consumer<BackupState> publish;
+    private final BackupDriver driver;
     private final SecureRandom random = new SecureRandom();
-    private final ScheduledThreadPoolExecutor rounds = new ScheduledThreadPoolExecutor(
-            1,
-            Thread.ofPlatform().name("tailrace-backup").daemon().factory(),
-            new ThreadPoolExecutor.DiscardPolicy()); // only after the stop
-    private final ExecutorService sweeper = Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().name("tailrace-backup-sweep").daemon().factory());
 
-    /** Another node has been the controller since the run began, and may have written newer catalogs. */
+    // Both executors discard tasks only after the stop.
+    private final ScheduledThreadPoolExecutor rounds = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().name("tailrace-backup").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
+
+    /** Runs one listing, one sweep and one pass, and those of an ended run until their request returns. */
+    private final ExecutorService checks = new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
+            Thread.ofPlatform().name("tailrace-backup-check-", 0).daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+
+    /** True if another node has been the controller since the run began, and may have written newer catalogs. */
     private volatile boolean isOutdated;
 
-    private @Nullable BackupRun run;
-    private long wroteMs;
     private int failures;
     private String logged = "";
-    private long nextSweepMs;
-    private CompletableFuture<Set<ObjectId>> sweep = CompletableFuture.completedFuture(Set.of());
 
     BackupLoop(
             BackupRules rules,
@@ -81,6 +74,9 @@ final class BackupLoop {
         this.deadlines = deadlines;
         this.state = state;
         this.publish = publish;
+        var dependencies = new BackupRun.Dependencies(
+                rules, nodes, ports::logConfig, System::currentTimeMillis, COMPACTED_SLACK_BYTES);
+        this.driver = new BackupDriver(this, dependencies, checks, random, publish);
     }
 
     void start() {
@@ -95,16 +91,20 @@ final class BackupLoop {
 
     void stop() {
         rounds.shutdown();
-        sweeper.shutdown();
+        checks.shutdown();
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // a tick handles its own failures
     private void tick() {
         long begunNs = System.nanoTime();
+        if (isOutdated) {
+            isOutdated = false;
+            driver.endRun();
+        }
         if (ports.metadata().image().controllerId() == ports.nodeId()) {
             report(attempt());
         } else {
-            run = null;
+            driver.endRun();
             failures = 0;
         }
         long periodMs = failures == 0
@@ -117,121 +117,98 @@ final class BackupLoop {
     /** Returns why there is no new point; empty if there is one. */
     private String attempt() {
         try {
-            BackupFolder folder = folder();
-            BackupRun current = run(folder);
-            takeInSweep(current);
-            ClusterCut cut = new ClusterCutter(ports.metadata()::image, nodes, random).cut();
-            String obstacle = current.round(cut).orElse("");
-            wroteMs = System.currentTimeMillis();
-            Catalog catalog = current.catalog();
-            publish.accept(BackupState.of(folder.name(), catalog, obstacle));
-            sweepIfDue(folder, catalog);
-            if (obstacle.isEmpty()) {
-                current.rewrite(cut);
+            return driver.attempt();
+        } catch (StoreLostException lost) {
+            String reason = Deadlines.reason(lost);
+            if (!logged.equals(reason)) {
+                LOG.error("the backup to {} makes no points: {}", rules.address(), reason);
+                logged = reason;
             }
-            return obstacle;
+            publish.accept(state.get().lost(reason));
+            return reason;
         } catch (IOException failed) {
-            if (failed instanceof PointWriter.FolderLostException) {
-                run = null;
-            }
             return failed(Deadlines.reason(failed));
         } catch (RuntimeException bug) {
             if (!rounds.isShutdown()) {
                 LOG.error("the backup failed", bug);
             }
-            run = null;
+            driver.endRun();
             return failed(bug.toString());
         }
     }
 
     private String failed(String reason) {
         if (!rounds.isShutdown()) {
-            publish.accept(state.get().with(reason));
+            publish.accept(driver.failed(state.get(), reason));
         }
         return reason;
     }
 
     private void report(String problem) {
         failures = problem.isEmpty() ? 0 : failures + 1;
-        if (problem.isEmpty() && !logged.isEmpty()) {
+        BackupState now = state.get();
+        boolean lags =
+                now.laggingSinceMs() > 0 && System.currentTimeMillis() - now.laggingSinceMs() > rules.partitionWaitMs();
+        if (problem.isEmpty() && now.laggingSinceMs() == 0 && !logged.isEmpty()) {
             LOG.info("the backup makes points again");
             logged = "";
         } else if (failures >= QUIET_FAILURES && logged.isEmpty() && !rounds.isShutdown()) {
             LOG.warn("the backup to {} makes no points: {}", rules.address(), problem);
             logged = problem;
+        } else if (problem.isEmpty() && lags && logged.isEmpty()) {
+            LOG.warn("the points of the backup lack records: {}", now.problem());
+            logged = now.problem();
         }
     }
 
-    /** The id is in the metadata, so a cluster that begins on empty disks never writes to the folder of an earlier one. */
-    private BackupFolder folder() throws IOException {
-        ConfigTarget cluster = ConfigTarget.brokerDefaults();
-        if (!ports.metadata().image().configs(cluster).containsKey(BackupFolder.ID_SETTING)) {
-            String id = LocalDate.now(ZoneOffset.UTC).format(DateTimeFormatter.BASIC_ISO_DATE)
-                    + HexFormat.of().toHexDigits(random.nextInt());
-            var change = new ControllerRequest.ConfigChange(
-                    ControllerRequest.ConfigOperation.SET, BackupFolder.ID_SETTING, Optional.of(id));
-            var alteration = new ControllerRequest.ConfigAlteration(cluster, List.of(change));
-            ports.submit(new ControllerRequest.AlterConfigs(List.of(alteration), false, false), deadlines);
-        }
-        return folders.own(ports.metadata().image());
+    @Override
+    public BackupSettings settings() {
+        return BackupSettings.of(ports.metadata().image());
     }
 
-    private BackupRun run(BackupFolder folder) throws IOException {
-        BackupRun current = run;
-        long nowMs = System.currentTimeMillis();
-        if (current == null
-                || isOutdated
-                || !folder.name().equals(state.get().folder())
-                || nowMs - wroteMs > rules.retentionMs() / 2) {
-            run = null;
-            isOutdated = false;
-            current = new BackupRun(
-                    folder,
-                    new BackupRun.Surroundings(
-                            nodes,
-                            own -> TopicConfigs.logConfig(
-                                    ports.layers().apply(ports.metadata().image()), MirrorState.ofUsers(own)),
-                            System::currentTimeMillis,
-                            COMPACTED_SLACK_BYTES),
-                    random.nextLong());
-            run = current;
-            wroteMs = nowMs;
-            nextSweepMs = nowMs;
-            publish.accept(
-                    BackupState.of(folder.name(), current.catalog(), state.get().problem()));
-        }
-        return current;
+    @Override
+    public void change(Map<String, String> changes) throws IOException {
+        ports.changeSettings(changes, deadlines);
     }
 
-    private void sweepIfDue(BackupFolder folder, Catalog catalog) {
-        long nowMs = System.currentTimeMillis();
-        if (nowMs < nextSweepMs || !sweep.isDone() || !sweep.join().isEmpty()) {
-            return;
-        }
-        nextSweepMs = nowMs + Math.min(PointRetention.HOUR_MS, rules.retentionMs() / 4);
-        sweep = CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return new FolderSweep(folder, rules.retentionMs()).sweep(catalog, nowMs);
-                    } catch (IOException | RuntimeException failed) {
-                        if (!rounds.isShutdown()) {
-                            LOG.warn("could not delete old objects of the backup: {}", Deadlines.reason(failed));
-                        }
-                        return Set.of();
-                    }
-                },
-                sweeper);
+    @Override
+    public BackupFolder folder(String id) throws IOException {
+        return folders.withId(id);
     }
 
-    private void takeInSweep(BackupRun current) {
-        if (sweep.isDone() && !sweep.join().isEmpty()) {
-            int partitions = current.forget(sweep.join());
-            LOG.error(
-                    "{} objects of the backup have disappeared from {}; copying {} partitions again",
-                    sweep.join().size(),
-                    rules.address(),
-                    partitions);
-            sweep = CompletableFuture.completedFuture(Set.of());
+    @Override
+    public ClusterCut cut(boolean acceptsPartial) throws IOException {
+        return new ClusterCutter(ports.metadata()::image, nodes, random.nextLong(), acceptsPartial).cut();
+    }
+
+    @Override
+    public void start(VerifyPass pass) {
+        checks.execute(() -> {
+            try {
+                boolean hasMore = true;
+                while (hasMore && !rounds.isShutdown()) {
+                    hasMore = step(pass);
+                }
+            } catch (IOException stopped) {
+                LOG.debug("the verification of the backup continues after the next start", stopped);
+            }
+        });
+    }
+
+    /** Returns true if the pass has more steps. Throws only if the node stops. */
+    private boolean step(VerifyPass pass) throws IOException {
+        try {
+            return pass.step(bytes -> deadlines.pause(bytes * 1_000 / rules.verifyBytesPerSecond()));
+        } catch (IOException failed) {
+            deadlines.pause(VERIFY_RETRY_MS);
+            return true;
+        }
+    }
+
+    @Override
+    public void onSweepFailed(String reason) {
+        if (!rounds.isShutdown()) {
+            LOG.warn("could not delete old objects of the backup: {}", reason);
         }
     }
 }

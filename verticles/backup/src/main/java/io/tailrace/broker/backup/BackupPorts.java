@@ -7,13 +7,20 @@ import io.tailrace.broker.controller.ControllerClient;
 import io.tailrace.broker.nodes.NodeApis;
 import io.tailrace.broker.transaction.MarkerGate;
 import io.tailrace.cluster.config.ConfigLayers;
+import io.tailrace.cluster.config.TopicConfigs;
 import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
 import io.tailrace.cluster.metadata.ControllerReply;
 import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MetadataView;
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.cluster.metadata.Outcome;
+import io.tailrace.log.LogConfig;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -36,6 +43,38 @@ public record BackupPorts(
         Path spool) {
 
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
+
+    private static final long IMAGE_POLL_MS = 5;
+
+    /** Returns the configuration of a topic that has these settings of its own. */
+    LogConfig logConfig(Map<String, String> own) {
+        return TopicConfigs.logConfig(layers.apply(metadata.image()), MirrorState.ofUsers(own));
+    }
+
+    /** Changes {@link BackupSettings}, and waits until this node's metadata shows the change. */
+    void changeSettings(Map<String, String> changes, Deadlines deadlines) throws IOException {
+        List<ControllerRequest.ConfigChange> list = changes.entrySet().stream()
+                .map(it -> new ControllerRequest.ConfigChange(
+                        it.getValue().isEmpty()
+                                ? ControllerRequest.ConfigOperation.DELETE
+                                : ControllerRequest.ConfigOperation.SET,
+                        it.getKey(),
+                        Optional.of(it.getValue()).filter(value -> !value.isEmpty())))
+                .toList();
+        var alteration = new ControllerRequest.ConfigAlteration(ConfigTarget.brokerDefaults(), list);
+        submit(new ControllerRequest.AlterConfigs(List.of(alteration), false, false), deadlines);
+        for (long waitedMs = 0; !shows(changes); waitedMs += IMAGE_POLL_MS) {
+            if (waitedMs > CONTROLLER_TIMEOUT_MS) {
+                throw new IOException("the metadata of node " + nodeId + " is behind");
+            }
+            deadlines.pause(IMAGE_POLL_MS);
+        }
+    }
+
+    private boolean shows(Map<String, String> changes) {
+        Map<String, String> values = BackupSettings.of(metadata.image()).values();
+        return changes.entrySet().stream().allMatch(it -> it.getValue().equals(values.getOrDefault(it.getKey(), "")));
+    }
 
     /** Asks the controller for one change, waits, and fails if it is rejected. */
     void submit(ControllerRequest request, Deadlines deadlines) throws IOException {

@@ -4,13 +4,28 @@ package io.tailrace.broker.backup;
 import io.tailrace.broker.backup.store.StoreAddress;
 
 /**
- * What the operator has set for a backup.
+ * The operator's settings for a backup.
  *
  * @param timeoutMs of each request to the store
+ * @param partitionWaitMs how long a partition that cannot be copied delays the points of the others
+ * @param verifyIntervalMs the time between the starts of two passes that read the backup back
  */
-public record BackupRules(StoreAddress address, String secret, long intervalMs, long retentionMs, long timeoutMs) {
+public record BackupRules(
+        StoreAddress address,
+        String secret,
+        long intervalMs,
+        long retentionMs,
+        long timeoutMs,
+        long partitionWaitMs,
+        long verifyIntervalMs,
+        long verifyBytesPerSecond) {
 
-    /** Without the secret. */
+    /** Returns the maximum time between two points of a backup that keeps up. */
+    long punctualMs() {
+        return 2 * intervalMs + 1_000;
+    }
+
+    /** Omits the secret. */
     @Override
     public String toString() {
         return "BackupRules[" + address + "]";

@@ -4,152 +4,246 @@ package io.tailrace.broker.backup;
 import static java.util.Objects.requireNonNull;
 
 import io.tailrace.broker.backup.BackupCall.Reached;
-import io.tailrace.broker.backup.BackupCall.UploadRanges;
-import io.tailrace.broker.backup.BackupCall.Uploaded;
 import io.tailrace.broker.backup.BackupCall.Wanted;
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.Extent;
+import io.tailrace.broker.backup.format.Incident;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.PointName;
-import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.broker.backup.format.RestorePoint;
+import io.tailrace.broker.backup.format.Verification;
 import io.tailrace.cluster.bus.PartitionKey;
+import io.tailrace.cluster.metadata.MirrorState;
 import io.tailrace.log.LogConfig;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The backup while one node is the controller: continues the newest catalog of the store, and writes a point in each round.
+ * The backup while one node is the controller: continues the newest readable catalog of the store, and writes a point in each round.
  *
  * <p>Two runs may overlap. They write different names, and each catalog is complete by itself. Within a run, an object that has left the
- * catalog never returns to it; {@link FolderSweep} relies on that. Blocks; one thread.
+ * catalog never returns to it; {@link FolderSweep} relies on that. Methods block, and only one thread may call them.
  */
 final class BackupRun {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackupRun.class);
 
     /** Each upload call ends after this time, so that a long copy saves its progress. */
     private static final long UPLOAD_BUDGET_MS = 10_000;
 
     private static final long REWRITE_BUDGET_MS = 1_000;
 
-    /** Time for the object that is under way when the budget ends, on a slow link. A store that hangs fails much sooner. */
-    private static final long UPLOAD_TIMEOUT_MS = 1_200_000;
-
+    /** The first copy of a compacted partition may take this long, even if its delete.retention.ms is shorter. */
     private static final long FIRST_COPY_MS = 3_600_000;
 
+    /** Limits the log lines for one batch of findings. */
+    private static final int MAX_LOGGED_OBJECTS = 10;
+
     /**
-     * @param settings adds the node's defaults to those of a topic
+     * @param settings adds the node's defaults to the settings of a topic
      * @param slackBytes see {@link Rewrite#due}
      */
-    record Surroundings(
+    record Dependencies(
+            BackupRules rules,
             BackupNodes nodes,
             Function<Map<String, String>, LogConfig> settings,
             LongSupplier clock,
             long slackBytes) {}
 
-    private final BackupFolder folder;
-    private final Surroundings around;
+    private final Dependencies dependencies;
+    private final RangeUploader uploader;
     private final PointWriter points;
+    private final long begunMs;
     private final Map<PartitionKey, PartitionCopy> copies;
     private final Map<PartitionKey, Rewrite> rewrites = new HashMap<>();
     private final Map<Map<String, String>, LogConfig> settings = new HashMap<>();
 
+    /** Copies of earlier runs whose last batch has not been compared with the log yet. */
+    private final Set<PartitionKey> inherited;
+
+    /** Partitions that have used up a budget. They are uploaded last, so that the others stay current. */
+    private final Set<PartitionKey> slow = new HashSet<>();
+
+    /** The ends of copies that restarted in the last round. Earlier points have the records up to there. */
+    private final Map<PartitionKey, Long> endsBeforeRestart = new HashMap<>();
+
+    private final IncidentLog incidents;
+    private Verification verification;
+    private String lagReason = "";
     private long lastTimeMs;
 
-    /** Reads the newest catalog. */
-    BackupRun(BackupFolder folder, Surroundings around, long id) throws IOException {
-        this.folder = folder;
-        this.around = around;
-        List<PointName> known = folder.points();
-        Catalog newest = known.isEmpty() ? Catalog.EMPTY : folder.read(known.getLast());
+    /** @param known all catalogs of the folder, oldest first */
+    BackupRun(BackupFolder folder, List<PointName> known, Dependencies dependencies, long id) throws IOException {
+        this.dependencies = dependencies;
+        this.uploader = new RangeUploader(folder, dependencies.nodes());
+        this.lastTimeMs = known.isEmpty() ? 0 : known.getLast().timeMs();
+        this.begunMs = dependencies.clock().getAsLong();
+        List<VerifyPass.Damage> skipped = new ArrayList<>();
+        Catalog newest = folder.readNewest(
+                        known,
+                        (point, damage) -> skipped.add(new VerifyPass.Damage(
+                                BackupFolder.POINTS, point.id(), false, String.valueOf(damage.getMessage()))))
+                .map(RestorePoint::catalog)
+                .orElse(Catalog.EMPTY);
+        Catalog.Health health = newest.health().orElse(Catalog.Health.NONE);
         this.points = new PointWriter(folder, id, newest);
         this.copies = new HashMap<>(newest.copies());
-        this.lastTimeMs = known.isEmpty() ? 0 : known.getLast().timeMs();
+        this.inherited = new HashSet<>(copies.keySet());
+        this.incidents = new IncidentLog(health.incidents());
+        this.verification = health.verification();
+        onDamage(skipped);
     }
 
-    /** The last catalog that was written or read. */
+    /** Returns the last catalog that was written or read. */
     Catalog catalog() {
         return points.newest();
     }
 
-    private long nextTimeMs() {
-        lastTimeMs = Math.max(lastTimeMs + 1, around.clock().getAsLong());
+    IncidentLog incidents() {
+        return incidents;
+    }
+
+    Verification verification() {
+        return verification;
+    }
+
+    /** Returns why the first partition lagged in the last point of this run; empty if none did. */
+    String lagReason() {
+        return lagReason;
+    }
+
+    /** Returns a time that is later than that of every object and catalog so far. */
+    long nextTimeMs() {
+        lastTimeMs = Math.max(lastTimeMs + 1, dependencies.clock().getAsLong());
         return lastTimeMs;
     }
 
+    /** Returns true once some partitions have kept the others waiting for too long. */
+    boolean acceptsPartial() {
+        long waitedMs =
+                dependencies.clock().getAsLong() - Math.max(begunMs, catalog().lastPointMs());
+        return catalog().isPartial() || waitedMs >= dependencies.rules().partitionWaitMs();
+    }
+
     /**
-     * Uploads what the store lacks of a cut, and writes the catalog.
+     * Uploads the part of a cut that the store lacks, and writes the catalog.
      *
-     * @return why the catalog is not a complete point; empty if it is
+     * @return why the catalog is not a point; empty if it is
      */
     Optional<String> round(ClusterCut cut) throws IOException {
+        boolean acceptsPartial = acceptsPartial() || cut.isPartial();
         long timeMs = nextTimeMs();
         settings.clear();
         copies.keySet()
-                .removeIf(key ->
-                        !cut.bounds().containsKey(key) && !cut.leaderless().contains(key));
+                .removeIf(
+                        key -> !cut.bounds().containsKey(key) && !cut.leftOut().containsKey(key));
         rewrites.keySet().retainAll(cut.bounds().keySet());
+        slow.retainAll(cut.bounds().keySet());
         List<Wanted> missing = new ArrayList<>();
         cut.bounds().forEach((key, bounds) -> missing(key, bounds, cut, timeMs).ifPresent(missing::add));
-
-        List<String> obstacles = new ArrayList<>();
-        List<String> failures = new ArrayList<>();
-        Map<PartitionKey, Reached> results = upload(missing, cut, timeMs, UPLOAD_BUDGET_MS, failures);
+        endsBeforeRestart.clear();
+        missing.sort(Comparator.comparing((Wanted range) -> slow.contains(range.partition()))
+                .thenComparing(Wanted::lifetime, Comparator.reverseOrder()));
+        RangeUploader.Results results = uploader.upload(missing, cut, timeMs, UPLOAD_BUDGET_MS);
+        Optional<String> failure = results.failures().stream().findFirst();
+        if (failure.isPresent() && results.reached().isEmpty()) {
+            throw new IOException(failure.get());
+        }
+        Map<PartitionKey, String> obstacles = new LinkedHashMap<>();
         for (Wanted range : missing) {
-            Reached reached = results.get(range.partition());
-            (reached == null ? Optional.of(unfinished(range)) : takeIn(range, reached, cut)).ifPresent(obstacles::add);
+            Reached reached = results.reached().get(range.partition());
+            (reached == null ? Optional.of(failure.orElse(unfinished(range))) : apply(range, reached, cut))
+                    .ifPresent(reason -> obstacles.put(range.partition(), reason));
         }
-        if (!failures.isEmpty() && results.isEmpty()) {
-            throw new IOException(failures.getFirst());
+        if (catalog().lastPointMs() == 0) { // these partitions have no earlier copy to keep
+            obstacles.putAll(cut.leftOut());
         }
-        if (catalog().lastPointMs() == 0) { // a first point has everything
-            cut.leaderless().forEach(key -> obstacles.add(key.topicPartition() + " has no leader"));
+        if (obstacles.isEmpty() || acceptsPartial) {
+            writePoint(cut, obstacles, timeMs);
+            return Optional.empty();
         }
-        if (obstacles.isEmpty()) {
-            takeInRewrites();
+        Catalog last = catalog();
+        write(cut, last.lastPointMs(), last.lagging(), last.partialSinceMs(), verification, timeMs);
+        if (failure.isPresent()) {
+            throw new IOException(failure.get());
         }
+        return obstacles.values().stream().findFirst();
+    }
+
+    private void writePoint(ClusterCut cut, Map<PartitionKey, String> obstacles, long timeMs) throws IOException {
+        Map<PartitionKey, String> reasons = new LinkedHashMap<>(cut.leftOut());
+        reasons.putAll(obstacles);
+        Map<PartitionKey, Long> lagging = reasons.keySet().stream()
+                .collect(Collectors.toMap(key -> key, key -> Math.max(Catalog.NEVER, lastCurrentMs(key))));
+        long partialSinceMs = 0;
+        if (catalog().isPartial() && !lagging.isEmpty()) {
+            partialSinceMs = catalog().partialSinceMs();
+        } else if (cut.isPartial() || !obstacles.isEmpty()) {
+            partialSinceMs = Math.max(Catalog.NEVER, catalog().lastPointMs());
+        }
+        applyRewrites(lagging.keySet());
+        Set<ObjectId> damaged = new HashSet<>(verification.damaged().keySet());
+        if (!damaged.isEmpty()) {
+            damaged.retainAll(extents().map(Extent::object).collect(Collectors.toSet()));
+        }
+        long expiredMs = timeMs - dependencies.rules().retentionMs() - PointRetention.HOUR_MS;
+        write(cut, timeMs, lagging, partialSinceMs, verification.atPoint(damaged, timeMs, expiredMs), timeMs);
+        lagReason = reasons.values().stream().findFirst().orElse("");
+    }
+
+    private void write(
+            ClusterCut cut,
+            long lastPointMs,
+            Map<PartitionKey, Long> lagging,
+            long partialSinceMs,
+            Verification next,
+            long timeMs)
+            throws IOException {
         long settledMs =
                 rewrites.values().stream().mapToLong(Rewrite::begunMs).min().orElse(timeMs);
-        long lastPointMs = obstacles.isEmpty() ? timeMs : catalog().lastPointMs();
-        points.write(
-                new Catalog(cut.image(), copies, lastPointMs, settledMs, lagging(cut, obstacles.isEmpty())), timeMs);
-        if (!obstacles.isEmpty() && !failures.isEmpty()) {
-            throw new IOException(failures.getFirst());
+        if (verification.unrepaired() > 0) { // the previous point is damaged too
+            notePointsDamaged(catalog().lastPointMs());
         }
-        return obstacles.stream().findFirst();
+        Catalog.Health health = new Catalog.Health(next, incidents.list());
+        points.write(
+                new Catalog(cut.image(), copies, lastPointMs, settledMs, lagging, partialSinceMs, Optional.of(health)),
+                timeMs);
+        if (verification.unrepaired() > 0 && next.unrepaired() == 0) {
+            LOG.info("the backup is repaired: its newest point needs no damaged object");
+        }
+        verification = next;
     }
 
-    /** Only in a complete round: a rewrite lacks the records that compaction has replaced by newer ones, and a lagging copy would never get those. */
-    private void takeInRewrites() {
-        rewrites.forEach((key, rewrite) -> {
-            if (rewrite.isDone()) {
-                copies.computeIfPresent(key, (same, copy) -> rewrite.finished(copy));
+    /** A rewrite lacks the records that compaction has replaced by newer ones, so it must wait for a point in which its partition is current. */
+    private void applyRewrites(Set<PartitionKey> lagging) {
+        rewrites.entrySet().removeIf(it -> {
+            boolean isDue = it.getValue().isDone() && !lagging.contains(it.getKey());
+            if (isDue) {
+                copies.computeIfPresent(
+                        it.getKey(), (key, copy) -> it.getValue().finished(copy));
             }
+            return isDue;
         });
-        rewrites.values().removeIf(Rewrite::isDone);
     }
 
-    /** A partition lags until a complete point has it with a leader again. */
-    private Map<PartitionKey, Long> lagging(ClusterCut cut, boolean isComplete) {
-        return isComplete
-                ? cut.leaderless().stream().collect(Collectors.toMap(key -> key, this::lastCurrentMs))
-                : catalog().lagging();
-    }
-
-    /** The time of the last point that had all records of a partition. */
+    /** Returns the time of the last point that had all records of a partition. */
     private long lastCurrentMs(PartitionKey key) {
         return catalog().lagging().getOrDefault(key, catalog().lastPointMs());
     }
@@ -159,6 +253,10 @@ final class BackupRun {
         if (copy == null && bounds.end() == 0) {
             return Optional.empty();
         }
+        noteMissedRecords(key, bounds.start(), cut, timeMs);
+        if (copy != null && copy.end() > bounds.end() && !copy.extents().isEmpty()) {
+            noteDivergence(key);
+        }
         if (copy == null
                 || copy.end() < bounds.start()
                 || copy.end() > bounds.end()
@@ -167,14 +265,52 @@ final class BackupRun {
         }
         copy = copy.startingAt(Math.min(bounds.start(), copy.end()));
         copies.put(key, copy);
-        boolean isUnchecked =
-                copy.checkedEpoch() != bounds.leaderEpoch() && !copy.extents().isEmpty();
-        if (copy.end() == bounds.end() && !isUnchecked) {
+        boolean isEmpty = copy.extents().isEmpty();
+        boolean comparesBatch = !isEmpty && inherited.contains(key) && copy.lastChecksum() != 0;
+        if (copy.end() == bounds.end() && !comparesBatch && (isEmpty || copy.checkedEpoch() == bounds.leaderEpoch())) {
             return Optional.empty();
         }
-        int lastEpoch = copy.extents().isEmpty() ? -1 : copy.lastEpoch();
-        return Optional.of(
-                new Wanted(key, bounds.leaderEpoch(), copy.end(), lastEpoch, bounds.end(), lifetime(key, cut)));
+        return Optional.of(new Wanted(
+                key,
+                bounds.leaderEpoch(),
+                copy.end(),
+                isEmpty ? -1 : copy.lastEpoch(),
+                bounds.end(),
+                lifetime(key, cut),
+                comparesBatch ? copy.lastChecksum() : 0));
+    }
+
+    /**
+     * Reports records that were deleted while the backup was behind. Records that come and go between two punctual points belong to no
+     * point, and neither do those that Kafka Streams purges from its repartition topics.
+     */
+    private void noteMissedRecords(PartitionKey key, long logStart, ClusterCut cut, long timeMs) {
+        PartitionCopy copy = copies.get(key);
+        long saved = Math.max(copy == null ? 0 : copy.end(), endsBeforeRestart.getOrDefault(key, 0L));
+        if (saved >= logStart
+                || lastCurrentMs(key) <= Catalog.NEVER
+                || timeMs - lastCurrentMs(key) <= dependencies.rules().punctualMs()
+                || key.topic().endsWith("-repartition")) {
+            return;
+        }
+        boolean beginsAtSourceOffset = copy == null
+                && cut.image().topic(key.topicId()).flatMap(MirrorState::of).isPresent();
+        if (!beginsAtSourceOffset) {
+            String partition = key.topicPartition().toString();
+            incidents.add(new Incident(Incident.Kind.RECORDS_MISSED, partition, saved, logStart - 1, timeMs));
+        }
+    }
+
+    private void noteDivergence(PartitionKey key) {
+        long pointMs = lastCurrentMs(key);
+        if (pointMs > Catalog.NEVER) {
+            String partition = key.topicPartition().toString();
+            incidents.add(new Incident(Incident.Kind.LOG_DIVERGED, partition, pointMs, pointMs, lastTimeMs));
+        }
+    }
+
+    private void notePointsDamaged(long untilMs) {
+        incidents.add(new Incident(Incident.Kind.POINTS_DAMAGED, "", 0, untilMs, lastTimeMs));
     }
 
     private PartitionCopy restart(PartitionKey key, long start, long timeMs) {
@@ -184,63 +320,85 @@ final class BackupRun {
         return empty;
     }
 
-    /** Returns why the partition's copy is not that of the cut. */
-    private Optional<String> takeIn(Wanted range, Reached reached, ClusterCut cut) {
+    /** Adds an upload to its copy. Returns why the copy still differs from the cut; empty if it does not. */
+    private Optional<String> apply(Wanted range, Reached reached, ClusterCut cut) {
         PartitionKey key = range.partition();
         PartitionCopy copy = requireNonNull(copies.get(key));
-        if (reached.error() == Errors.OFFSET_OUT_OF_RANGE
-                || (reached.compactedAt() >= 0 && mayLackTombstones(key, copy, settings(key, cut)))) {
+        if (needsRestart(key, copy, reached, cut)) {
+            endsBeforeRestart.put(key, copy.end());
             restart(key, copy.start(), nextTimeMs());
             return Optional.of(key.topicPartition() + " has changed before the end of its copy, and is copied again");
         }
         if (reached.error() == Errors.NONE || !reached.extents().isEmpty()) {
-            copy = copy.continued(reached.extents(), reached.lastEpoch(), range.leaderEpoch());
+            copy = copy.continued(reached.extents(), reached.lastEpoch(), reached.lastChecksum(), range.leaderEpoch());
             copies.put(key, copy);
+            inherited.remove(key);
         }
         if (reached.error() != Errors.NONE) {
             return Optional.of(key.topicPartition() + " cannot be read: " + reached.error());
         }
         if (copy.end() != range.to()) {
+            slow.add(key);
             return Optional.of(unfinished(range));
         }
-        // Records of the cut may have given way to records beyond it.
+        slow.remove(key);
+        // Compaction may have removed records of the cut in favour of records beyond it.
         return reached.compactedAt() > range.to()
                 ? Optional.of(key.topicPartition() + " was compacted while it was copied")
                 : Optional.empty();
+    }
+
+    private boolean needsRestart(PartitionKey key, PartitionCopy copy, Reached reached, ClusterCut cut) {
+        if (reached.error() == Errors.INVALID_RECORD) {
+            noteDivergence(key);
+            return true;
+        }
+        long keptMs = settings(key, cut).compaction().deleteRetentionMs();
+        if (reached.compactedAt() >= 0 && mayLackTombstones(key, copy, keptMs)) {
+            long punctualMs = dependencies.rules().punctualMs();
+            if (keptMs <= punctualMs) {
+                incidents.add(new Incident(Incident.Kind.COPIED_REPEATEDLY, key.topic(), 0, punctualMs, lastTimeMs));
+            }
+            return true;
+        }
+        return reached.error() == Errors.OFFSET_OUT_OF_RANGE;
     }
 
     private static String unfinished(Wanted range) {
         return "the copy of " + range.partition().topicPartition() + " has not reached the end yet";
     }
 
-    /** Whether compaction had the time to remove tombstones and markers that apply to what the store has. */
-    private boolean mayLackTombstones(PartitionKey key, PartitionCopy copy, LogConfig config) {
-        long keptMs = config.compaction().deleteRetentionMs();
+    /** Returns true if compaction had the time to remove tombstones and markers that apply to records in the store. */
+    private boolean mayLackTombstones(PartitionKey key, PartitionCopy copy, long keptMs) {
         long lastPointMs = lastCurrentMs(key);
-        long nowMs = around.clock().getAsLong();
+        long nowMs = dependencies.clock().getAsLong();
         return !copy.extents().isEmpty()
                 && (copy.begunMs() <= lastPointMs
                         ? nowMs - lastPointMs > keptMs
                         : nowMs - copy.begunMs() > Math.max(keptMs, FIRST_COPY_MS));
     }
 
-    /** Spends a moment on {@link Rewrite}s; only after a complete round with this cut. The next point has the results. */
+    /** Works on {@link Rewrite}s for a limited time. Call it only after this cut has become a point; the next point has the results. */
     void rewrite(ClusterCut cut) throws IOException {
         long timeMs = nextTimeMs();
+        Set<ObjectId> damaged = verification.damaged().keySet();
         List<Wanted> ranges = new ArrayList<>();
         copies.forEach((key, copy) -> Optional.ofNullable(rewrites.get(key))
-                .or(() -> Rewrite.due(copy, settings(key, cut).compaction().compacts(), around.slackBytes(), timeMs))
-                .filter(it -> !cut.leaderless().contains(key))
+                .or(() -> verification.unrepaired() > 0 ? Rewrite.repair(copy, damaged, timeMs) : Optional.empty())
+                .or(() -> Rewrite.due(copy, isCompacted(key, cut), dependencies.slackBytes(), timeMs))
+                .filter(it -> !catalog().lagging().containsKey(key))
                 .ifPresent(it -> {
                     rewrites.put(key, it);
                     int epoch = requireNonNull(cut.bounds().get(key)).leaderEpoch();
                     // A whole log comes last, so that it does not keep merges waiting.
                     ranges.add(
                             it.level() == Extent.FINAL ? ranges.size() : 0,
-                            new Wanted(key, epoch, it.next(), -1, it.to(), lifetime(key, cut)));
+                            new Wanted(key, epoch, it.next(), -1, it.to(), lifetime(key, cut), 0));
                 }));
-        List<String> failures = new ArrayList<>();
-        upload(ranges, cut, timeMs, REWRITE_BUDGET_MS, failures).forEach((key, reached) -> {
+        ranges.sort(Comparator.comparing(Wanted::lifetime).reversed());
+        long budgetMs = verification.unrepaired() > 0 ? UPLOAD_BUDGET_MS : REWRITE_BUDGET_MS;
+        RangeUploader.Results results = uploader.upload(ranges, cut, timeMs, budgetMs);
+        results.reached().forEach((key, reached) -> {
             Rewrite rewrite = requireNonNull(rewrites.remove(key)).continued(reached);
             if (rewrite.isSpoiledBy(reached)) {
                 copies.computeIfPresent(key, (same, copy) -> rewrite.abandoned(copy));
@@ -248,66 +406,69 @@ final class BackupRun {
                 rewrites.put(key, rewrite);
             }
         });
-        if (!failures.isEmpty()) {
-            throw new IOException(failures.getFirst());
+        if (!results.failures().isEmpty()) {
+            throw new IOException(results.failures().getFirst());
         }
     }
 
-    /** Copies the partitions again that have records in these objects; returns how many. */
-    int forget(Set<ObjectId> lost) {
-        List<PartitionKey> damaged = copies.entrySet().stream()
-                .filter(it -> it.getValue().extents().stream().anyMatch(extent -> lost.contains(extent.object())))
-                .map(Map.Entry::getKey)
-                .toList();
-        damaged.forEach(key -> restart(key, requireNonNull(copies.get(key)).start(), nextTimeMs()));
-        return damaged.size();
+    private Stream<Extent> extents() {
+        return copies.values().stream().flatMap(copy -> copy.extents().stream());
     }
 
-    private Map<PartitionKey, Reached> upload(
-            List<Wanted> ranges, ClusterCut cut, long timeMs, long budgetMs, List<String> failures) {
-        Map<Integer, UploadRanges> calls = new TreeMap<>();
-        ranges.stream()
-                .sorted(Comparator.comparing(Wanted::lifetime).reversed())
-                .forEach(range -> calls.computeIfAbsent(
-                                requireNonNull(cut.bounds().get(range.partition()))
-                                        .leader(),
-                                node -> new UploadRanges(folder.name(), timeMs, budgetMs, new ArrayList<>()))
-                        .ranges()
-                        .add(range));
-        Map<PartitionKey, Reached> results = new HashMap<>();
-        around.nodes().ask(calls, UPLOAD_TIMEOUT_MS).forEach((node, response) -> {
-            Uploaded uploaded = response instanceof BackupCall.Declined declined
-                    ? new Uploaded(List.of(), declined.reason())
-                    : visible((Uploaded) response);
-            Iterator<Wanted> asked = requireNonNull(calls.get(node)).ranges().iterator();
-            uploaded.ranges().forEach(reached -> results.put(asked.next().partition(), reached));
-            if (!uploaded.failure().isEmpty()) {
-                failures.add("node " + node + ": " + uploaded.failure());
-            }
-        });
-        return results;
+    /** Returns the data objects that later points may list, each with its minimum length. */
+    Map<ObjectId, Long> neededObjects() {
+        return Stream.concat(extents(), rewrites.values().stream().flatMap(it -> it.uploaded().stream()))
+                .collect(Collectors.toMap(Extent::object, it -> (long) it.position() + it.bytes(), Math::max));
     }
 
-    /** A node that writes to a directory of its own would make points that cannot be restored. */
-    private Uploaded visible(Uploaded uploaded) {
-        Optional<Extent> any =
-                uploaded.ranges().stream().flatMap(it -> it.extents().stream()).findFirst();
-        try {
-            if (any.isPresent()) {
-                folder.probe(BackupFolder.DATA, any.get().object());
-            }
-            return uploaded;
-        } catch (NoSuchFileException elsewhere) {
-            return new Uploaded(
-                    List.of(), "its objects are not in the controller's store; all nodes must share one backup.to");
-        } catch (IOException failed) {
-            return new Uploaded(List.of(), Deadlines.reason(failed));
+    void beginPass(long passBegunMs) {
+        verification = verification.withPass(passBegunMs, 0);
+    }
+
+    void onFindings(VerifyPass.Findings findings) {
+        if (findings.intact().stream().anyMatch(verification.damaged()::containsKey)) {
+            Map<ObjectId, Long> damaged = new HashMap<>(verification.damaged());
+            findings.intact().forEach(damaged::remove);
+            verification = verification.withDamage(verification.unrepaired(), damaged);
         }
+        onDamage(findings.damage());
+        verification = verification.withPass(verification.passBegunMs(), findings.reachedMs());
+    }
+
+    /** Notes damaged objects, which {@link #rewrite} then replaces. */
+    void onDamage(List<VerifyPass.Damage> found) {
+        if (found.isEmpty()) {
+            return;
+        }
+        Set<ObjectId> needed = neededObjects().keySet();
+        Map<ObjectId, Long> damaged = new HashMap<>(verification.damaged());
+        int unrepaired = verification.unrepaired();
+        int added = 0;
+        for (VerifyPass.Damage damage : found) {
+            boolean isNeeded = damage.kind().equals(BackupFolder.DATA)
+                    ? needed.contains(damage.object())
+                    : points.onDamagedCatalog(damage.object());
+            // The sweep deletes objects that are not needed.
+            if ((isNeeded || !damage.isMissing()) && damaged.putIfAbsent(damage.object(), lastTimeMs) == null) {
+                unrepaired += isNeeded ? 1 : 0;
+                if (added++ < MAX_LOGGED_OBJECTS) {
+                    LOG.error("the backup is damaged: {}", damage.reason());
+                }
+            }
+        }
+        verification = verification.withDamage(unrepaired, damaged);
+        if (added > 0) {
+            notePointsDamaged(nextTimeMs());
+        }
+    }
+
+    private boolean isCompacted(PartitionKey key, ClusterCut cut) {
+        return settings(key, cut).compaction().compacts();
     }
 
     private LogConfig settings(PartitionKey key, ClusterCut cut) {
         return settings.computeIfAbsent(
-                cut.image().topic(key.topicId()).orElseThrow().configs(), around.settings());
+                cut.image().topic(key.topicId()).orElseThrow().configs(), dependencies.settings());
     }
 
     private String lifetime(PartitionKey key, ClusterCut cut) {

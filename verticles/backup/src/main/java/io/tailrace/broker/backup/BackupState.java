@@ -2,40 +2,62 @@
 package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.Catalog;
+import io.tailrace.broker.backup.format.Incident;
+import java.util.List;
 
 /**
- * How the backup of a cluster is doing.
+ * The state of a cluster's backup, as the controller reports it to all nodes.
  *
  * @param folder in the store; empty until the controller knows it
  * @param lastPointMs the time of the newest point that can be restored; 0 if none is known
  * @param bytes of the records in the newest catalog
- * @param problem why the last attempt made no point, or which partitions lag in it; else empty
+ * @param problem why the last attempt made no point, or which partitions lag in it; else empty. It is shown once the newest point is old
  * @param laggingSinceMs the time of the last point with all records, if later ones lack some; else 0
+ * @param verifiedMs the objects from before this time have been read back since; 0 if no pass has finished
+ * @param unverified the number of objects that the running pass has yet to read
+ * @param faults problems that are shown at once, for as long as they last
+ * @param notes findings that put no data at risk, for as long as they last
  */
-public record BackupState(String folder, long lastPointMs, long bytes, String problem, long laggingSinceMs) {
+public record BackupState(
+        String folder,
+        long lastPointMs,
+        long bytes,
+        String problem,
+        long laggingSinceMs,
+        long verifiedMs,
+        int unverified,
+        List<String> faults,
+        List<Incident> incidents,
+        List<String> notes) {
 
-    static final BackupState STARTING = new BackupState("", 0, 0, "the backup is starting");
+    static final BackupState STARTING =
+            new BackupState("", 0, 0, "the backup is starting", 0, 0, 0, List.of(), List.of(), List.of());
 
-    /** Without lagging partitions. */
-    public BackupState(String folder, long lastPointMs, long bytes, String problem) {
-        this(folder, lastPointMs, bytes, problem, 0);
-    }
-
-    static BackupState of(String folder, Catalog catalog, String problem) {
-        return new BackupState(
-                folder,
-                catalog.lastPointMs(),
-                catalog.bytes(),
-                problem.isEmpty() ? catalog.lag() : problem,
-                catalog.laggingSinceMs());
-    }
-
-    /** The time of the newest point that has all records of all partitions; 0 if none is known. */
+    /** Returns the time of the newest point that has all records of all partitions; 0 if none is known. */
     public long lastWholeMs() {
+        if (laggingSinceMs == Catalog.NEVER) {
+            return 0;
+        }
         return laggingSinceMs > 0 ? laggingSinceMs : lastPointMs;
     }
 
     BackupState with(String changedProblem) {
-        return new BackupState(folder, lastPointMs, bytes, changedProblem, laggingSinceMs);
+        return new BackupState(
+                folder,
+                lastPointMs,
+                bytes,
+                changedProblem,
+                laggingSinceMs,
+                verifiedMs,
+                unverified,
+                faults,
+                incidents,
+                notes);
+    }
+
+    /** Returns the state of a backup whose store has disappeared. */
+    BackupState lost(String reason) {
+        return new BackupState(
+                folder, lastPointMs, bytes, reason, laggingSinceMs, 0, 0, List.of(reason), incidents, notes);
     }
 }

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup;
 
+import io.tailrace.broker.backup.format.Incident;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.MetadataView;
 import io.tailrace.cluster.metadata.TopicImage;
 import io.tailrace.protocol.BackupProtocol;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** What this node knows about the cluster's backup, from the controller's reports. Safe from any thread. */
 public final class BackupStatus {
@@ -51,15 +57,53 @@ public final class BackupStatus {
             rows.put(BackupProtocol.POINT_MS, Long.toString(known.lastPointMs()));
             rows.put(BackupProtocol.AGE_MS, Long.toString(ageMs));
         }
-        if (known.lastPointMs() == 0 || (nowMs - known.lastWholeMs() - GRACE_MS) / 2 > rules.intervalMs()) {
-            rows.put(BackupProtocol.PROBLEM, known.problem().isEmpty() ? silence(image) : known.problem());
-        }
+        rows.put(BackupProtocol.VERIFIED_MS, Long.toString(known.verifiedMs()));
+        rows.put(BackupProtocol.UNVERIFIED, Integer.toString(known.unverified()));
+        putLines(rows, BackupProtocol.PROBLEM, problems(known, image, nowMs));
+        putLines(
+                rows,
+                BackupProtocol.NOTE,
+                Stream.concat(
+                                known.notes().stream(),
+                                incidents(known, image)
+                                        .filter(it -> !it.isProblem())
+                                        .map(Incident::message))
+                        .toList());
         for (TopicImage topic : image.topics().values()) {
             if (TopicSource.of(topic).isPresent()) {
                 rows.put(BackupProtocol.RESTORING + topic.name(), restoreProblems.getOrDefault(topic.name(), ""));
             }
         }
         return rows;
+    }
+
+    private static void putLines(Map<String, String> rows, String row, List<String> lines) {
+        if (!lines.isEmpty()) {
+            rows.put(row, String.join("\n", lines));
+        }
+    }
+
+    /** Returns the number of problems that the status shows. */
+    public int problemCount(long nowMs) {
+        return problems(state, metadata.image(), nowMs).size();
+    }
+
+    private List<String> problems(BackupState known, ClusterImage image, long nowMs) {
+        Set<String> problems = new LinkedHashSet<>(known.faults());
+        if (known.lastPointMs() == 0 || (nowMs - known.lastWholeMs() - GRACE_MS) / 2 > rules.intervalMs()) {
+            problems.add(known.problem().isEmpty() ? silence(image) : known.problem());
+        }
+        incidents(known, image)
+                .filter(Incident::isProblem)
+                .forEach(it -> problems.add(Instant.ofEpochMilli(it.timeMs()) + ": " + it.message()
+                        + ". Dismiss this with: tailrace backup clear"));
+        return List.copyOf(problems);
+    }
+
+    private static Stream<Incident> incidents(BackupState known, ClusterImage image) {
+        BackupSettings settings = BackupSettings.of(image);
+        return Stream.concat(settings.secondWriter().stream(), known.incidents().stream())
+                .filter(it -> it.timeMs() > settings.time(BackupSettings.CLEARED));
     }
 
     private static String silence(ClusterImage image) {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.tailrace.broker.backup.BackupCall.Confirmed;
 import io.tailrace.broker.backup.BackupCall.Declined;
+import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.backup.store.ObjectStore;
 import io.tailrace.broker.bus.ShardSplit;
@@ -15,6 +16,7 @@ import io.tailrace.cluster.bus.Isolation;
 import io.tailrace.cluster.bus.ListOffsets;
 import io.tailrace.cluster.bus.TransactionReply;
 import io.tailrace.cluster.transaction.TransactionRequest;
+import io.tailrace.protocol.BackupProtocol;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -27,10 +29,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +51,11 @@ public final class BackupVerticle extends VerticleBase {
     private static final int IMAGE_TRIES = 200;
     private static final int PARTITIONS_PER_MESSAGE = 1_000;
 
+    private static final long POLL_MS = 5_000;
+    private static final long ABANDONED_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private record PendingRestore(String token, CompletableFuture<String> report, AtomicLong polledNs) {}
+
     private final BackupRules rules;
     private final BackupPorts ports;
     private final Deadlines deadlines = new Deadlines();
@@ -58,10 +67,12 @@ public final class BackupVerticle extends VerticleBase {
     private final AtomicBoolean uploading = new AtomicBoolean();
     private final AtomicBoolean filling = new AtomicBoolean();
     private final AtomicBoolean choosing = new AtomicBoolean();
+    private final AtomicBoolean changing = new AtomicBoolean();
     private final BackupStatus status;
     private volatile boolean stopped;
     private volatile @Nullable FolderKeeper folders;
     private volatile @Nullable NodeChannel<BackupCall, BackupCall> channel;
+    private @Nullable PendingRestore pending;
     private Runnable closing = () -> {};
 
     public BackupVerticle(BackupRules rules, BackupPorts ports) {
@@ -75,10 +86,60 @@ public final class BackupVerticle extends VerticleBase {
         return status;
     }
 
-    /** Begins the restore of a topic, and returns the report. From any thread, after the start. */
-    public Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
-        return alone(choosing, () -> new TopicRestore(ports, folders(), this::ask, deadlines)
-                .begin(topic, arguments, dryRun));
+    /**
+     * Runs a command of {@link BackupProtocol}, and returns its report. May be called from any thread, after the start.
+     *
+     * @param name a command, or the topic to restore
+     */
+    public Future<String> command(String name, Map<String, String> arguments, boolean dryRun) {
+        long nowMs = System.currentTimeMillis();
+        String now = Long.toString(nowMs);
+        return switch (name) {
+            case BackupProtocol.VERIFY ->
+                change(Map.of(BackupSettings.VERIFY_REQUESTED, now), dryRun).map(now);
+            case BackupProtocol.CLEAR ->
+                change(Map.of(BackupSettings.CLEARED, now), dryRun).map(now);
+            case BackupProtocol.NEW -> {
+                Map<String, String> id = BackupSettings.newFolder(nowMs, random);
+                yield change(id, dryRun).map(id.get(BackupFolder.ID_SETTING));
+            }
+            default -> restoreTopic(name, arguments, dryRun);
+        };
+    }
+
+    private Future<Boolean> change(Map<String, String> changes, boolean dryRun) {
+        return dryRun
+                ? Future.succeededFuture(false)
+                : alone(changing, () -> {
+                    ports.changeSettings(changes, deadlines);
+                    return true;
+                });
+    }
+
+    /** Checking a topic can take longer than a request may, so the command repeats its request with the same token until the report is ready. */
+    private synchronized Future<String> restoreTopic(String topic, Map<String, String> arguments, boolean dryRun) {
+        String token = arguments.getOrDefault(BackupProtocol.TOKEN, "");
+        PendingRestore restore = pending;
+        if (restore == null || token.isEmpty() || !restore.token().equals(token)) {
+            AtomicLong polledNs = new AtomicLong(System.nanoTime());
+            BooleanSupplier isAwaited = () -> !stopped && System.nanoTime() - polledNs.get() < ABANDONED_NS;
+            Future<String> report =
+                    alone(choosing, () -> new TopicRestore(ports, folders(), this::ask, deadlines, isAwaited)
+                            .begin(topic, arguments, dryRun));
+            if (token.isEmpty() || report.failed()) {
+                return report;
+            }
+            restore = new PendingRestore(token, report.toCompletionStage().toCompletableFuture(), polledNs);
+            pending = restore;
+        }
+        restore.polledNs().set(System.nanoTime());
+        return Future.fromCompletionStage(
+                        restore.report()
+                                .copy()
+                                .completeOnTimeout(BackupProtocol.WORKING, POLL_MS, TimeUnit.MILLISECONDS),
+                        vertx.getOrCreateContext())
+                .recover(failure ->
+                        Future.failedFuture(failure instanceof CompletionException ? failure.getCause() : failure));
     }
 
     @Override
@@ -130,14 +191,19 @@ public final class BackupVerticle extends VerticleBase {
         return switch (call) {
             case BackupCall.AwaitCoordinators it ->
                 awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> askCoordinators());
-            case BackupCall.HoldMarkers it -> ports.markers().hold(it.hold()).map(new Confirmed());
+            case BackupCall.HoldMarkers it ->
+                ports.markers()
+                        .hold(it.hold(), it.skipsStuck())
+                        .map(stuck ->
+                                stuck.isEmpty() ? new Confirmed() : new BackupCall.StuckMarkers(List.copyOf(stuck)));
             case BackupCall.ReleaseMarkers it ->
                 Future.succeededFuture(
                         ports.markers().release(it.hold())
                                 ? new Confirmed()
                                 : new Declined("finding the ends of all partitions took too long"));
             case BackupCall.FindOffsets it ->
-                awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> findOffsets(it.parts()));
+                awaitImage(it.imageVersion(), IMAGE_TRIES)
+                        .compose(known -> findOffsets(it.parts(), it.skipsUnavailable()));
             case BackupCall.UploadRanges it -> upload(it);
             case BackupCall.FillPartitions it ->
                 alone(filling, () -> new TopicFilling(ports, folders(), deadlines).fill(it));
@@ -173,7 +239,7 @@ public final class BackupVerticle extends VerticleBase {
                         : new Declined("a transaction coordinator is not available"));
     }
 
-    private Future<BackupCall> findOffsets(List<ListOffsets.Part> parts) {
+    private Future<BackupCall> findOffsets(List<ListOffsets.Part> parts, boolean skipsUnavailable) {
         ListOffsets.Result[] results = new ListOffsets.Result[parts.size()];
         ShardSplit<ListOffsets.Part, Integer> split = new ShardSplit<>(ports.bus(), PARTITIONS_PER_MESSAGE);
         for (int i = 0; i < results.length; i++) {
@@ -184,28 +250,33 @@ public final class BackupVerticle extends VerticleBase {
                         ListOffsets.Reply::results,
                         (place, result) -> results[place] = result,
                         (place, error) -> results[place] = ListOffsets.Result.refused(error))
-                .map(all -> found(parts, List.of(results)));
+                .map(all -> found(parts, List.of(results), skipsUnavailable));
     }
 
-    private BackupCall found(List<ListOffsets.Part> parts, List<ListOffsets.Result> results) {
-        for (int i = 0; i < parts.size(); i++) {
+    private BackupCall found(List<ListOffsets.Part> parts, List<ListOffsets.Result> results, boolean skipsUnavailable) {
+        for (int i = 0; i < parts.size() && !skipsUnavailable; i++) {
             if (results.get(i).error() != Errors.NONE) {
                 return new Declined(parts.get(i).partition().topicPartition() + " is not available: "
                         + results.get(i).error());
             }
         }
         return ports.inTouch().getAsBoolean()
-                ? new BackupCall.FoundOffsets(
-                        results.stream().map(ListOffsets.Result::offset).toList())
+                ? new BackupCall.FoundOffsets(results.stream()
+                        .map(it -> it.error() == Errors.NONE ? it.offset() : -1)
+                        .toList())
                 : new Declined("it has no contact with the controller");
     }
 
     private Future<BackupCall> upload(BackupCall.UploadRanges request) {
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.budgetMs());
         BooleanSupplier hasTime = () -> !stopped && System.nanoTime() - endNs < 0;
-        return alone(uploading, () -> new ExtentCopier(
-                        folders().named(request.folder()), logs, random, hasTime, ExtentCopier.OBJECT_BYTES)
-                .copy(request));
+        return alone(uploading, () -> {
+            BackupFolder folder = folders().named(request.folder());
+            if (BackupSettings.of(ports.metadata().image()).hasUsed(folder)) {
+                folder.store().requireFolder(folder.name());
+            }
+            return new ExtentCopier(folder, logs, random, hasTime, ExtentCopier.OBJECT_BYTES).copy(request);
+        });
     }
 
     /** Runs work that blocks on a worker, unless work of its kind is under way. Completes on the calling context. */

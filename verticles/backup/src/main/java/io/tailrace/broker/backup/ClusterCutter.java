@@ -13,7 +13,6 @@ import io.tailrace.cluster.metadata.TopicImage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,7 +20,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.apache.kafka.common.internals.Topic;
 
 /**
@@ -38,8 +36,9 @@ import org.apache.kafka.common.internals.Topic;
  *
  * <p>{@code __transaction_state} is left out: a restore aborts what is open, and producers get new ids.
  *
- * <p>Partitions without a leader are left out too, unless the cluster has transactions or share groups. The backup cannot know which transactions have
- * written to such a partition since its last copy, and a restore cannot move the positions of share groups back.
+ * <p>A partition without a leader is left out too. That makes the cut partial if it is an internal one, or if the cluster has used transactions:
+ * the backup cannot know which of them have written to it since its last copy. A cutter that accepts partial cuts also leaves out the
+ * partitions that do not respond, or that markers cannot reach. Each instance makes one cut.
  */
 final class ClusterCutter {
 
@@ -56,49 +55,46 @@ final class ClusterCutter {
 
     private final Supplier<ClusterImage> images;
     private final BackupNodes nodes;
-    private final RandomGenerator random;
+    private final long hold;
+    private final boolean acceptsPartial;
+    private final Map<PartitionKey, String> leftOut = new LinkedHashMap<>();
 
-    ClusterCutter(Supplier<ClusterImage> images, BackupNodes nodes, RandomGenerator random) {
+    /** @param hold a random id for the hold on markers */
+    ClusterCutter(Supplier<ClusterImage> images, BackupNodes nodes, long hold, boolean acceptsPartial) {
         this.images = images;
         this.nodes = nodes;
-        this.random = random;
+        this.hold = hold;
+        this.acceptsPartial = acceptsPartial;
     }
 
     /** @throws IOException with the reason, if there is no cut now */
     ClusterCut cut() throws IOException {
         ClusterImage first = images.get();
+        Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate()), LOG_START);
+        askCoordinators(first, new BackupCall.AwaitCoordinators(first.version()));
+        isPartial(first); // fails before any marker is held back
         Map<PartitionKey, PartitionImage> coordinators = led(first, TRANSACTIONS);
-        Map<PartitionKey, PartitionImage> positions = led(first, POSITIONS);
-        Map<PartitionKey, PartitionImage> schemas = led(first, SCHEMAS);
-        Set<PartitionKey> leaderless = new HashSet<>();
-        Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate(), leaderless), LOG_START);
-        nodes.demand(toLeaders(coordinators, new BackupCall.AwaitCoordinators(first.version())), TIMEOUT_MS);
-
-        long hold = random.nextLong();
         Map<Integer, BackupCall> release = toLeaders(coordinators, new BackupCall.ReleaseMarkers(hold));
         ClusterImage image;
-        Map<PartitionKey, PartitionImage> records;
         Map<PartitionKey, Long> ends;
         try {
-            nodes.demand(toLeaders(coordinators, new BackupCall.HoldMarkers(hold)), TIMEOUT_MS);
-            ends = offsets(first, positions, HIGH_WATERMARK);
+            askCoordinators(first, new BackupCall.HoldMarkers(hold, acceptsPartial));
+            ends = offsets(first, led(first, POSITIONS), HIGH_WATERMARK);
             image = images.get();
-            records = led(image, RECORDS, leaderless);
-            ends.putAll(offsets(image, records, HIGH_WATERMARK));
-            ends.putAll(offsets(image, schemas, HIGH_WATERMARK));
+            ends.putAll(offsets(image, led(image, RECORDS), HIGH_WATERMARK));
+            ends.putAll(offsets(image, led(first, SCHEMAS), HIGH_WATERMARK));
         } catch (IOException | RuntimeException failed) {
             nodes.ask(release, TIMEOUT_MS);
             throw failed;
         }
-        nodes.demand(release, TIMEOUT_MS);
-
+        call(coordinators, release);
         ClusterImage last = images.get();
-        Map<PartitionKey, PartitionImage> all = new LinkedHashMap<>(positions);
-        all.putAll(records);
-        all.putAll(schemas);
+        Map<PartitionKey, PartitionImage> all = led(first, POSITIONS);
+        all.putAll(led(image, RECORDS));
+        all.putAll(led(first, SCHEMAS));
         requireSameLeaders(all, last);
-        requireSameLeaders(coordinators, last);
-        if (led(last, RECORDS.negate()).size() != coordinators.size() + positions.size() + schemas.size()) {
+        requireSameLeaders(led(first, TRANSACTIONS), last);
+        if (internalPartitions(last) != internalPartitions(first)) {
             throw new IOException("an internal topic was created meanwhile");
         }
         Map<PartitionKey, ClusterCut.Bounds> bounds = new LinkedHashMap<>();
@@ -106,29 +102,43 @@ final class ClusterCutter {
                 key,
                 new ClusterCut.Bounds(
                         it.leader(), it.leaderEpoch(), starts.getOrDefault(key, 0L), requireNonNull(ends.get(key)))));
-        leaderless.removeIf(key -> image.topic(key.topicId()).isEmpty());
-        return new ClusterCut(image, bounds, leaderless);
+        leftOut.keySet().removeIf(key -> image.topic(key.topicId()).isEmpty());
+        return new ClusterCut(image, bounds, leftOut, isPartial(first));
     }
 
-    private static Map<PartitionKey, PartitionImage> led(ClusterImage image, Predicate<String> topics)
-            throws IOException {
-        return led(image, topics, new HashSet<>());
+    private static int internalPartitions(ClusterImage image) {
+        return image.topics().values().stream()
+                .filter(topic -> !RECORDS.test(topic.name()))
+                .mapToInt(topic -> topic.partitions().size())
+                .sum();
     }
 
-    /** @param leaderless takes the partitions that are left out; those in it stay left out */
-    private static Map<PartitionKey, PartitionImage> led(
-            ClusterImage image, Predicate<String> topics, Set<PartitionKey> leaderless) throws IOException {
+    /** Returns true if the cut is partial, and throws if that is not accepted. */
+    private boolean isPartial(ClusterImage image) throws IOException {
+        if (leftOut.isEmpty()) {
+            return false;
+        }
+        // A mirror creates the topic of the coordinators, and leaves it empty.
+        boolean isPartial = offsets(image, led(image, TRANSACTIONS), HIGH_WATERMARK).values().stream()
+                        .anyMatch(end -> end > 0)
+                || leftOut.keySet().stream().anyMatch(key -> !RECORDS.test(key.topic()));
+        if (isPartial && !acceptsPartial) {
+            throw new IOException(leftOut.values().iterator().next());
+        }
+        return isPartial;
+    }
+
+    /** Returns the partitions of these topics that are still in the cut, and leaves out those without a leader. */
+    private Map<PartitionKey, PartitionImage> led(ClusterImage image, Predicate<String> topics) {
         Map<PartitionKey, PartitionImage> found = new LinkedHashMap<>();
         for (TopicImage topic : image.topics().values()) {
             if (topics.test(topic.name())) {
                 for (PartitionImage partition : topic.partitions()) {
                     PartitionKey key = PartitionKey.of(topic, partition.index());
-                    if (partition.leader() != PartitionImage.NO_LEADER && !leaderless.contains(key)) {
+                    if (partition.leader() == PartitionImage.NO_LEADER) {
+                        leaveOut(key, "has no leader");
+                    } else if (!leftOut.containsKey(key)) {
                         found.put(key, partition);
-                    } else if (mayBeLeftOut(key, image)) {
-                        leaderless.add(key);
-                    } else {
-                        throw new IOException(key.topicPartition() + " has no leader");
                     }
                 }
             }
@@ -136,10 +146,36 @@ final class ClusterCutter {
         return found;
     }
 
-    private static boolean mayBeLeftOut(PartitionKey key, ClusterImage image) {
-        return RECORDS.test(key.topic())
-                && image.topic(Topic.TRANSACTION_STATE_TOPIC_NAME).isEmpty()
-                && image.topic(Topic.SHARE_GROUP_STATE_TOPIC_NAME).isEmpty();
+    private void leaveOut(PartitionKey key, String reason) {
+        leftOut.putIfAbsent(key, key.topicPartition() + " " + reason);
+    }
+
+    private void askCoordinators(ClusterImage image, BackupCall request) throws IOException {
+        Map<PartitionKey, PartitionImage> coordinators = led(image, TRANSACTIONS);
+        for (BackupCall response :
+                call(coordinators, toLeaders(coordinators, request)).values()) {
+            if (response instanceof BackupCall.StuckMarkers stuck) {
+                stuck.partitions().forEach(it -> images.get()
+                        .topic(it.topic())
+                        .ifPresent(topic -> leaveOut(
+                                PartitionKey.of(topic, it.partition()), "does not accept transaction markers")));
+            }
+        }
+    }
+
+    /** Returns the responses of the leaders. If one declines, this fails, or leaves its partitions out. */
+    private Map<Integer, BackupCall> call(
+            Map<PartitionKey, PartitionImage> partitions, Map<Integer, ? extends BackupCall> calls) throws IOException {
+        if (!acceptsPartial) {
+            return nodes.demand(calls, TIMEOUT_MS);
+        }
+        Map<Integer, BackupCall> responses = nodes.ask(calls, TIMEOUT_MS);
+        partitions.forEach((key, it) -> {
+            if (responses.get(it.leader()) instanceof BackupCall.Declined declined) {
+                leaveOut(key, "is on node " + it.leader() + ": " + declined.reason());
+            }
+        });
+        return responses;
     }
 
     private static Map<Integer, BackupCall> toLeaders(Map<PartitionKey, PartitionImage> partitions, BackupCall call) {
@@ -152,13 +188,22 @@ final class ClusterCutter {
             ClusterImage image, Map<PartitionKey, PartitionImage> partitions, long which) throws IOException {
         Map<Integer, FindOffsets> calls = new TreeMap<>();
         partitions.forEach((key, it) -> calls.computeIfAbsent(
-                        it.leader(), node -> new FindOffsets(image.version(), new ArrayList<>()))
+                        it.leader(), node -> new FindOffsets(image.version(), new ArrayList<>(), acceptsPartial))
                 .parts()
                 .add(new ListOffsets.Part(key, it.leaderEpoch(), which)));
         Map<PartitionKey, Long> offsets = new HashMap<>();
-        nodes.demand(calls, TIMEOUT_MS).forEach((node, response) -> {
-            Iterator<Long> found = ((FoundOffsets) response).offsets().iterator();
-            requireNonNull(calls.get(node)).parts().forEach(part -> offsets.put(part.partition(), found.next()));
+        call(partitions, calls).forEach((node, response) -> {
+            if (response instanceof FoundOffsets found) {
+                Iterator<Long> next = found.offsets().iterator();
+                for (ListOffsets.Part part : requireNonNull(calls.get(node)).parts()) {
+                    long offset = next.next();
+                    if (offset < 0) {
+                        leaveOut(part.partition(), "is not available");
+                    } else {
+                        offsets.put(part.partition(), offset);
+                    }
+                }
+            }
         });
         return offsets;
     }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,9 @@ final class ExtentCopier {
     static final int OBJECT_BYTES = 126 << 20;
 
     private static final int READ_BYTES = 1 << 20;
+
+    /** Takes the place of a checksum if compaction has removed the end of the range. */
+    private static final long NO_BATCH = 1;
 
     private final BackupFolder folder;
     private final LeaderLogs logs;
@@ -79,7 +83,12 @@ final class ExtentCopier {
         if (open != null && !open.lifetime().equals(range.lifetime())) {
             finishObject();
         }
-        Reached reached = new Reached(Errors.NONE, List.of(), range.lastEpoch(), -1);
+        Reached reached = new Reached(Errors.NONE, List.of(), range.lastEpoch(), -1, 0);
+        Errors mismatch = range.lastChecksum() == 0 ? Errors.NONE : compareLastBatch(range);
+        if (mismatch != Errors.NONE) {
+            results.add(reached.withError(mismatch));
+            return hasTime.getAsBoolean();
+        }
         int place = results.size();
         results.add(reached);
         boolean goesOn;
@@ -94,6 +103,36 @@ final class ExtentCopier {
         return goesOn;
     }
 
+    /**
+     * Compares the batch before the range with the copy's last one. Leader epochs do not show a difference, because a single node keeps its
+     * epoch when its disk is reverted to a snapshot.
+     *
+     * @return INVALID_RECORD if the batches differ; OFFSET_OUT_OF_RANGE if compaction has made the comparison impossible
+     */
+    private Errors compareLastBatch(Wanted range) throws IOException {
+        LeaderLogs.Fetched read =
+                logs.read(new Read.Part(range.partition(), range.from() - 1, READ_BYTES, range.leaderEpoch(), -1));
+        if (read.error() != Errors.NONE) {
+            return read.error();
+        }
+        if (range.lastChecksum() == NO_BATCH
+                || !batch.over(read.batches()).next()
+                || batch.baseOffset() >= range.from()) {
+            return Errors.OFFSET_OUT_OF_RANGE;
+        }
+        if (checksum(read.batches()) == range.lastChecksum()) {
+            return Errors.NONE;
+        }
+        boolean isRewritten = batch.hasDeleteHorizon() || batch.recordCount() <= batch.lastOffsetDelta();
+        return isRewritten ? Errors.OFFSET_OUT_OF_RANGE : Errors.INVALID_RECORD;
+    }
+
+    /** Returns the CRC of the current batch, with a bit above it so that the result is never 0. */
+    private long checksum(ByteBuffer batches) {
+        return (1L << Integer.SIZE)
+                | Integer.toUnsignedLong(batches.getInt(batch.position() + DefaultRecordBatch.CRC_OFFSET));
+    }
+
     private static long end(Wanted range, Reached reached) {
         return reached.extents().isEmpty()
                 ? range.from()
@@ -106,20 +145,22 @@ final class ExtentCopier {
         LeaderLogs.Fetched read =
                 logs.read(new Read.Part(range.partition(), from, maxBytes, range.leaderEpoch(), before.lastEpoch()));
         if (read.error() != Errors.NONE || from >= range.to()) {
-            return new Reached(read.error(), before.extents(), before.lastEpoch(), before.compactedAt());
+            return before.withError(read.error());
         }
         ByteBuffer wanted = read.batches().duplicate().limit(read.batches().position());
         long next = from;
         int epoch = before.lastEpoch();
+        long checksum = NO_BATCH;
         boolean isCompacted = false;
         batch.over(read.batches());
         while (batch.next() && batch.baseOffset() < range.to()) {
             if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.nextOffset() <= next) {
-                return new Reached(Errors.CORRUPT_MESSAGE, before.extents(), before.lastEpoch(), before.compactedAt());
+                return before.withError(Errors.CORRUPT_MESSAGE);
             }
             isCompacted |= batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta();
             next = batch.nextOffset();
             epoch = batch.partitionLeaderEpoch();
+            checksum = checksum(read.batches());
             wanted.limit(batch.nextPosition());
         }
         if (!wanted.hasRemaining()) {
@@ -127,7 +168,8 @@ final class ExtentCopier {
             isCompacted = true;
         }
         List<Extent> extents = joined(before.extents(), write(wanted, range.lifetime(), timeMs, from, next));
-        return new Reached(Errors.NONE, extents, epoch, isCompacted ? read.highWatermark() : before.compactedAt());
+        return new Reached(
+                Errors.NONE, extents, epoch, isCompacted ? read.highWatermark() : before.compactedAt(), checksum);
     }
 
     private Extent write(ByteBuffer batches, String lifetime, long timeMs, long from, long to) throws IOException {

@@ -25,10 +25,10 @@ final class FolderKeeper {
         this.secret = secret;
     }
 
-    private synchronized BackupFolder withId(String id) throws IOException {
+    synchronized BackupFolder withId(String id) throws IOException {
         if (!ID.matcher(id).matches()) {
-            throw new IOException(
-                    "the setting " + BackupFolder.ID_SETTING + " is invalid; delete it to begin a new backup");
+            throw new IOException("the setting " + BackupFolder.ID_SETTING
+                    + " is invalid; begin a new backup with: tailrace backup new");
         }
         if (known == null || !known.name().startsWith(id + "-")) {
             known = BackupFolder.of(store, id, secret);

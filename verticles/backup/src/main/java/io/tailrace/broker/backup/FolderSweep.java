@@ -5,6 +5,7 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PointName;
+import io.tailrace.broker.backup.format.RestorePoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,7 +22,7 @@ import java.util.stream.Collectors;
  * Deletes the points that {@link PointRetention} gives up, and then the objects that no remaining point needs. It compares the store with the
  * catalogs, so it also finds what failed requests have left behind. May run beside a {@link BackupRun}.
  *
- * <p>Within a run, an old object that has left the catalog never returns. So the oldest catalog of each run lists all old objects that are needed.
+ * <p>Within a run, an old object that has left the catalog never returns. So the oldest readable catalog of each run lists all old objects that are needed.
  */
 final class FolderSweep {
 
@@ -38,11 +39,8 @@ final class FolderSweep {
         this.retentionMs = retentionMs;
     }
 
-    /**
-     * @param current a catalog that the running backup has just written
-     * @return the objects of that catalog that the store does not have
-     */
-    Set<ObjectId> sweep(Catalog current, long nowMs) throws IOException {
+    /** @param current a catalog that the running backup has just written */
+    void sweep(Catalog current, long nowMs) throws IOException {
         List<PointName> all = folder.points();
         List<PointName> kept = PointRetention.kept(all, nowMs, retentionMs);
         Set<PointName> staying = Set.copyOf(kept);
@@ -52,37 +50,42 @@ final class FolderSweep {
             }
         }
         if (kept.isEmpty()) {
-            return Set.of();
+            return;
         }
         // A younger catalog may still be on its way to the store.
         long arrivedMs = Math.min(kept.getLast().timeMs(), nowMs - Math.min(retentionMs, PointRetention.HOUR_MS));
         delete(BackupFolder.POINTS, arrivedMs, leaf -> PointName.parse(leaf).isPresent());
         Set<String> bases = kept.stream().map(it -> it.base().leaf()).collect(Collectors.toSet());
         delete(BackupFolder.BASES, arrivedMs, bases::contains);
-        return sweepData(kept, current, nowMs);
+        sweepData(kept, current, nowMs);
     }
 
-    private Set<ObjectId> sweepData(List<PointName> kept, Catalog current, long nowMs) throws IOException {
+    private void sweepData(List<PointName> kept, Catalog current, long nowMs) throws IOException {
         Set<ObjectId> needed = current.objects();
         long settledMs = 0;
         if (kept.getFirst().isComplete() && kept.getFirst().timeMs() <= nowMs - retentionMs) {
             settledMs = current.settledMs();
             Set<Long> runs = new HashSet<>();
             for (PointName point : kept) {
-                if (runs.add(point.run())) {
-                    Catalog oldest = folder.read(point);
-                    needed.addAll(oldest.objects());
-                    settledMs = Math.min(settledMs, oldest.settledMs());
+                Optional<Catalog> oldest = runs.contains(point.run()) ? Optional.empty() : readIfIntact(point);
+                if (oldest.isPresent()) {
+                    runs.add(point.run());
+                    needed.addAll(oldest.get().objects());
+                    settledMs = Math.min(settledMs, oldest.get().settledMs());
                 }
             }
         }
-        Set<ObjectId> unseen = current.objects();
-        delete(BackupFolder.DATA, settledMs, leaf -> {
-            Optional<ObjectId> object = ObjectId.parse(leaf);
-            object.ifPresent(unseen::remove);
-            return object.filter(needed::contains).isPresent();
-        });
-        return unseen;
+        if (settledMs > 0) {
+            delete(BackupFolder.DATA, settledMs, leaf -> ObjectId.parse(leaf)
+                    .filter(needed::contains)
+                    .isPresent());
+        }
+    }
+
+    /** A damaged catalog cannot be restored, so the next one of its run takes its place. */
+    private Optional<Catalog> readIfIntact(PointName point) throws IOException {
+        return folder.readNewest(List.of(point), (same, reportedByVerification) -> {})
+                .map(RestorePoint::catalog);
     }
 
     /** Deletes the objects from before a time that are not needed. Files with names of another form are not ours, and stay. */

@@ -5,9 +5,9 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PointName;
+import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.Deadlines;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 
 /** Writes the catalogs of one run, each as the changes since a base. A new base follows when the changes have cost as much as one. */
 final class PointWriter {
@@ -17,8 +17,8 @@ final class PointWriter {
 
         private static final long serialVersionUID = 1L;
 
-        FolderLostException(NoSuchFileException cause) {
-            super("objects of the backup have disappeared: " + Deadlines.reason(cause), cause);
+        FolderLostException(DamagedObjectException cause) {
+            super("the backup has lost its newest catalog: " + Deadlines.reason(cause), cause);
         }
     }
 
@@ -44,13 +44,22 @@ final class PointWriter {
         return newest;
     }
 
+    /** Returns true if the newest point needs this catalog. If it is the base, the next point gets a new one. */
+    boolean onDamagedCatalog(ObjectId id) {
+        boolean isBase = id.equals(new ObjectId(baseMs, run));
+        if (isBase) {
+            bytesUntilBase = 0;
+        }
+        return isBase || id.timeMs() == newest.lastPointMs();
+    }
+
     /** @param timeMs greater than in any call before; the catalog is a complete point if this is its last point's time */
     void write(Catalog catalog, long timeMs) throws IOException {
         ObjectId id = new ObjectId(timeMs, run);
         if (baseMs > 0) {
             try {
                 folder.probe(BackupFolder.BASES, new ObjectId(baseMs, run));
-            } catch (NoSuchFileException gone) {
+            } catch (DamagedObjectException gone) {
                 throw new FolderLostException(gone);
             }
         }
@@ -62,9 +71,10 @@ final class PointWriter {
             bytesUntilBase = (long) whole.length + REQUEST_BYTES;
         }
         boolean followsDeletion = !catalog.image()
-                .topicNames()
-                .keySet()
-                .containsAll(newest.image().topicNames().keySet());
+                        .topicNames()
+                        .keySet()
+                        .containsAll(newest.image().topicNames().keySet())
+                || (catalog.isPartial() && !newest.isPartial());
         PointName name = new PointName(id, baseMs, catalog.lastPointMs() == timeMs, followsDeletion);
         byte[] changes = catalog.changesSince(base);
         folder.write(BackupFolder.POINTS, name.leaf(), changes);

@@ -3,16 +3,18 @@ package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.BackupCall.Reached;
 import io.tailrace.broker.backup.format.Extent;
+import io.tailrace.broker.backup.format.ObjectId;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * A range of a partition that is in the store already, and is uploaded again between points.
  *
  * <p>Each point adds a small extent to a partition with little traffic, so 16 small ones of a level become one of the next. A compacted log is
- * uploaded again when its copy has doubled, so that the copy does not grow for ever.
+ * uploaded again when its copy has doubled, so that the copy does not grow for ever. A rewrite also replaces damaged objects.
  *
  * @param level of the new extents; {@link Extent#FINAL} if the range is all of the log
  * @param begunMs no object of the rewrite is older
@@ -45,7 +47,31 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
         return Optional.empty();
     }
 
-    /** Where the upload goes on. */
+    /**
+     * Returns a rewrite of the first damaged extents, which spans small intact stretches. If compaction has changed that range, the whole log
+     * is uploaded.
+     */
+    static Optional<Rewrite> repair(PartitionCopy copy, Set<ObjectId> damaged, long nowMs) {
+        Extent first = null;
+        long to = 0;
+        long intactBytes = 0;
+        for (Extent extent : copy.extents()) {
+            if (!damaged.contains(extent.object())) {
+                intactBytes += extent.bytes();
+            } else if (extent.level() == Extent.FINAL) {
+                return Optional.of(new Rewrite(copy.start(), copy.end(), Extent.FINAL, nowMs, List.of()));
+            } else if (first == null || intactBytes < SMALL_BYTES) {
+                first = first == null ? extent : first;
+                to = extent.to();
+                intactBytes = 0;
+            }
+        }
+        return first == null
+                ? Optional.empty()
+                : Optional.of(new Rewrite(Math.max(copy.start(), first.from()), to, first.level(), nowMs, List.of()));
+    }
+
+    /** Returns the offset at which the upload continues. */
     long next() {
         return uploaded.isEmpty() ? from : uploaded.getLast().to();
     }

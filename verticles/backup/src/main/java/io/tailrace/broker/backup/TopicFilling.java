@@ -4,8 +4,10 @@ package io.tailrace.broker.backup;
 import io.tailrace.broker.backup.BackupCall.FillPartitions;
 import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.Catalog;
+import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.cluster.bus.AlignMirrored;
 import io.tailrace.cluster.bus.Append;
@@ -17,6 +19,7 @@ import io.tailrace.cluster.metadata.ControllerRequest;
 import io.tailrace.cluster.metadata.MirrorChange;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.cluster.metadata.TopicImage;
+import io.tailrace.protocol.BackupProtocol;
 import io.tailrace.protocol.record.RecordBatchView;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -28,12 +31,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Brings the records of restored topics from the store into their logs. The controller's node asks the leaders until all partitions are
  * complete, and then opens the topic for producers. Each step can be repeated. Blocks.
  */
 record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TopicFilling.class);
 
     /** A leader responds when it is done, or is fenced. */
     private static final long FILL_TIMEOUT_MS = TimeUnit.DAYS.toMillis(1);
@@ -92,7 +99,7 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
             PartitionCopy copy = catalog.copies().get(PartitionKey.of(old, index));
             if (copy != null) {
                 int leaderEpoch = topic.get().partitions().get(index).leaderEpoch();
-                fill(PartitionKey.of(topic.get(), index), leaderEpoch, folder, copy);
+                fill(PartitionKey.of(topic.get(), index), leaderEpoch, folder, copy, source.skipsDamage());
                 lastEpoch = Math.max(
                         lastEpoch,
                         Math.max(copy.lastEpoch(), old.partitions().get(index).leaderEpoch()));
@@ -101,10 +108,18 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
         return new BackupCall.Filled(lastEpoch);
     }
 
-    private void fill(PartitionKey partition, int leaderEpoch, BackupFolder folder, PartitionCopy copy)
+    private void fill(
+            PartitionKey partition, int leaderEpoch, BackupFolder folder, PartitionCopy copy, boolean skipsDamage)
             throws IOException {
         long present = align(partition, leaderEpoch, -1);
-        RestoredBatches.read(folder, copy, batches -> {
+        MissingRange.Handler missing = range -> {
+            String message = partition.topicPartition() + ": " + range;
+            if (!skipsDamage) {
+                throw new DamagedObjectException(BackupProtocol.DAMAGED + message, null);
+            }
+            LOG.warn("the restore skips records of {}", message);
+        };
+        RestoredBatches.read(folder, copy, List.of(), missing, batches -> {
             if (present == 0 && batches.getLong(0) <= copy.start()) {
                 align(partition, leaderEpoch, batches.getLong(0));
             }

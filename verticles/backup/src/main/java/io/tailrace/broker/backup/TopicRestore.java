@@ -2,10 +2,13 @@
 package io.tailrace.broker.backup;
 
 import io.tailrace.broker.backup.format.BackupFolder;
+import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestorePoint;
-import io.tailrace.broker.backup.format.SavedPositions;
+import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.backup.restore.Findings;
 import io.tailrace.broker.backup.store.Deadlines;
+import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.ClusterImage;
 import io.tailrace.cluster.metadata.ControllerRequest;
@@ -17,32 +20,38 @@ import io.tailrace.protocol.BackupProtocol;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.apache.kafka.common.errors.RetriableException;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.message.FindCoordinatorRequestData;
-import org.apache.kafka.common.message.FindCoordinatorResponseData;
-import org.apache.kafka.common.message.OffsetCommitRequestData;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
-import org.apache.kafka.common.message.OffsetCommitResponseData;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
-/** Begins the restore of one topic: finds its point, creates it, and commits the positions of its groups. {@link TopicFilling} does the rest. Blocks. */
-record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, Deadlines deadlines) {
+/**
+ * Begins the restore of one topic: finds its point, checks it, creates the topic, and commits the offsets of its groups. {@link TopicFilling}
+ * writes the records. Blocks.
+ *
+ * @param isAwaited returns false once the command has gone away
+ */
+record TopicRestore(
+        BackupPorts ports, FolderKeeper folders, BackupNodes nodes, Deadlines deadlines, BooleanSupplier isAwaited) {
 
     private static final long TIMEOUT_MS = 10_000;
-    private static final short FIND_VERSION = 3;
-    private static final short COMMIT_VERSION = 8;
-    private static final int COMMIT_TRIES = 100;
-    private static final long PAUSE_MS = 100;
-    private static final int GROUPS_NAMED = 20;
+
+    /** A topic up to this size is always checked before it is created. A larger one would be downloaded twice. */
+    private static final long ALWAYS_CHECKED_BYTES = 64 << 20;
+
+    /** The number of partitions whose first records are read to predict retention, if the topic is not checked. */
+    private static final int SAMPLED_PARTITIONS = 8;
+
+    /** The report must fit into one string of Kafka's protocol. */
+    private static final int MAX_LINES = 50;
 
     /** Returns the report. */
     String begin(String topic, Map<String, String> arguments, boolean dryRun) throws IOException {
@@ -54,39 +63,123 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, 
         if (live.topic(name).isPresent()) {
             throw new IOException("the topic " + name + " exists; choose another name with --as, or delete it first");
         }
-        RestorePoint point = point(topic, arguments, live);
+        boolean isPartial = arguments.containsKey(BackupProtocol.PARTIAL);
+        Set<String> warnings = new LinkedHashSet<>();
+        RestorePoint point = point(topic, arguments, live, warnings::add);
         TopicImage old = point.catalog().image().topic(topic).orElseThrow();
-        Map<String, Map<Integer, OffsetCommitValue>> groups =
-                name.equals(topic) ? SavedPositions.read(point, old) : Map.of();
-        ControllerRequest.NewTopic wanted = newTopic(name, old, arguments, live);
+        checkLag(point.catalog(), old, isPartial).ifPresent(warnings::add);
+        Map<String, String> settings = settings(old, arguments);
+        ControllerRequest.NewTopic wanted = newTopic(name, old, settings, arguments, live);
         requireRestoringReleases(live);
         submit(new ControllerRequest.CreateTopics(List.of(wanted), true));
-        long bytes = point.catalog().copies().values().stream()
-                .filter(copy -> copy.topicId().equals(old.id()))
+
+        Findings findings = new Findings(point);
+        GroupRestore groups = new GroupRestore(ports, deadlines);
+        if (name.equals(topic)) {
+            groups.read(point, old, findings);
+        }
+        long bytes = copies(point, old).values().stream()
                 .mapToLong(PartitionCopy::bytes)
                 .sum();
-        String report = "%s %s as of %s: %d partitions, %d bytes, the positions of %d groups."
+        boolean canWait = arguments.containsKey(BackupProtocol.TOKEN);
+        check(point, old, findings, bytes <= ALWAYS_CHECKED_BYTES || (canWait && (dryRun || isPartial)));
+        List<String> missing = new ArrayList<>(findings.missing());
+        if (!missing.isEmpty() && !isPartial) {
+            throw new IOException(
+                    "the point " + point.time() + " is damaged. Restore all that is readable with --partial,"
+                            + " or choose another point with --at\n" + String.join("\n", limited(missing)));
+        }
+        if (findings.exceeds(old, ports.logConfig(settings).retention(), System.currentTimeMillis())) {
+            warnings.add("Retention will delete records of " + name + " at once. To keep them, restore the topic with"
+                    + " --no-retention, or with a larger --config retention.ms=N or retention.bytes=N.");
+        }
+        if (!dryRun) {
+            if (!point.catalog().image().clusterId().equals(live.clusterId())) {
+                submit(new ControllerRequest.RaiseEpochs(
+                        List.of(), point.catalog().image().nextProducerId() - 1));
+            }
+            String source = new TopicSource(point.folder().name(), point.name(), old.id(), isPartial).text();
+            submit(new ControllerRequest.ChangeMirror(new MirrorChange.Create(wanted, source)));
+            groups.commit(name).ifPresent(missing::addFirst);
+        }
+        List<String> lines = new ArrayList<>();
+        lines.add("%s %s as of %s: %d partitions, %d bytes, the positions of %d groups."
                 .formatted(
                         dryRun ? "Would restore" : "Restoring",
                         name,
                         point.time(),
                         old.partitions().size(),
                         bytes,
-                        groups.size());
-        if (point.catalog().lagging().keySet().stream()
-                .anyMatch(it -> it.topicId().equals(old.id()))) {
-            report += " Partitions that had no leader then may lack their newest records.";
+                        groups.count()));
+        limited(List.copyOf(warnings)).forEach(it -> lines.add("Warning: " + it));
+        limited(missing).forEach(it -> lines.add(BackupProtocol.MISSING + it));
+        return String.join("\n", lines);
+    }
+
+    private static List<String> limited(List<String> lines) {
+        if (lines.size() <= MAX_LINES) {
+            return lines;
         }
-        if (dryRun) {
-            return report;
+        List<String> some = new ArrayList<>(lines.subList(0, MAX_LINES));
+        some.add((lines.size() - MAX_LINES) + " more; tailrace restore --dry-run lists all");
+        return some;
+    }
+
+    /** Returns a warning if partitions of the topic lag in this point. Throws if they make it partial, and the operator has not accepted that. */
+    private static Optional<String> checkLag(Catalog catalog, TopicImage topic, boolean isPartial) throws IOException {
+        String partitions = catalog.lagging().keySet().stream()
+                .filter(it -> it.topicId().equals(topic.id()))
+                .map(PartitionKey::partition)
+                .sorted()
+                .limit(MAX_LINES)
+                .map(String::valueOf)
+                .collect(Collectors.joining(", "));
+        if (partitions.isEmpty()) {
+            return Optional.empty();
         }
-        if (!point.catalog().image().clusterId().equals(live.clusterId())) {
-            submit(new ControllerRequest.RaiseEpochs(
-                    List.of(), point.catalog().image().nextProducerId() - 1));
+        String warning =
+                "Partitions that had no leader or could not be copied then may lack records: " + partitions + ".";
+        if (catalog.isPartial() && !isPartial) {
+            throw new IOException("the point is partial. " + warning + " " + catalog.partialChoices());
         }
-        String source = new TopicSource(point.folder().name(), point.name(), old.id()).text();
-        submit(new ControllerRequest.ChangeMirror(new MirrorChange.Create(wanted, source)));
-        return report + commit(name, groups);
+        return Optional.of(warning);
+    }
+
+    private static Map<PartitionKey, PartitionCopy> copies(RestorePoint point, TopicImage topic) {
+        Map<PartitionKey, PartitionCopy> copies = new HashMap<>(point.catalog().copies());
+        copies.keySet().removeIf(key -> !key.topicId().equals(topic.id()));
+        return copies;
+    }
+
+    /** Reads all records of the topic, or only enough to learn their age. */
+    private void check(RestorePoint point, TopicImage topic, Findings findings, boolean readsAll) throws IOException {
+        int sampled = 0;
+        for (Map.Entry<PartitionKey, PartitionCopy> it : copies(point, topic).entrySet()) {
+            if (readsAll) {
+                RestoredBatches.read(
+                        point.folder(),
+                        it.getValue(),
+                        List.of(),
+                        findings.recording(it.getKey()),
+                        findings.watching(it.getKey(), batches -> {
+                            if (!isAwaited.getAsBoolean()) {
+                                throw new IOException("the command has gone away");
+                            }
+                        }));
+            } else if (sampled++ < SAMPLED_PARTITIONS) {
+                findings.sample(it.getKey(), it.getValue());
+            }
+        }
+    }
+
+    private static Map<String, String> settings(TopicImage old, Map<String, String> arguments) {
+        Map<String, String> settings = new TreeMap<>(MirrorState.ofUsers(old.configs()));
+        arguments.forEach((key, value) -> {
+            if (key.startsWith(BackupProtocol.CONFIG)) {
+                settings.put(key.substring(BackupProtocol.CONFIG.length()), value);
+            }
+        });
+        return settings;
     }
 
     /** An older controller could not read the requests of a restore, and an older leader would accept producers. */
@@ -94,7 +187,7 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, 
         Map<Integer, BackupCall> running = new TreeMap<>();
         live.brokers().values().stream()
                 .filter(node -> !node.fenced())
-                .forEach(node -> running.put(node.id(), new BackupCall.FindOffsets(0, List.of())));
+                .forEach(node -> running.put(node.id(), new BackupCall.FindOffsets(0, List.of(), false)));
         if (running.size() < live.brokers().size()) {
             nodes.demand(running, TIMEOUT_MS); // a node that is down gets no replica, and its release may be unknown
         } else {
@@ -105,7 +198,9 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, 
     }
 
     /** Clients may have created a deleted topic again. Without a time, the deleted one is meant. */
-    private RestorePoint point(String topic, Map<String, String> arguments, ClusterImage live) throws IOException {
+    private RestorePoint point(
+            String topic, Map<String, String> arguments, ClusterImage live, Consumer<String> warnings)
+            throws IOException {
         String other = arguments.get(BackupProtocol.BACKUP);
         BackupFolder folder = other != null ? folders.any(other) : folders.own(live);
         long atMs = number(arguments, BackupProtocol.AT_MS).orElse(Long.MAX_VALUE);
@@ -113,23 +208,24 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, 
         Optional<RestorePoint> found = Optional.empty();
         if (!arguments.containsKey(BackupProtocol.AT_MS)) {
             found = RestorePoint.findWith(
-                    folder, topic, isWhole.and(it -> live.topic(it.id()).isEmpty()), atMs);
+                    folder, topic, isWhole.and(it -> live.topic(it.id()).isEmpty()), atMs, warnings);
         }
         if (found.isEmpty()) {
-            found = RestorePoint.findWith(folder, topic, isWhole, atMs);
+            found = RestorePoint.findWith(folder, topic, isWhole, atMs, warnings);
         }
         return found.orElseThrow(() -> new IOException("the backup " + folder.name() + " has no point with the topic "
                 + topic + (atMs == Long.MAX_VALUE ? "" : " until " + Instant.ofEpochMilli(atMs))));
     }
 
     private static ControllerRequest.NewTopic newTopic(
-            String name, TopicImage old, Map<String, String> arguments, ClusterImage live) throws IOException {
+            String name, TopicImage old, Map<String, String> own, Map<String, String> arguments, ClusterImage live)
+            throws IOException {
         PartitionImage first = old.partitions().getFirst();
         long before = first.replicas().size() - (long) first.addingReplicas().size();
         long replicas =
                 number(arguments, BackupProtocol.REPLICAS).orElse(Math.min(before, ScalingNodes.placeable(live)));
         Map<String, Optional<String>> settings = new TreeMap<>();
-        MirrorState.ofUsers(old.configs()).forEach((key, value) -> settings.put(key, Optional.of(value)));
+        own.forEach((key, value) -> settings.put(key, Optional.of(value)));
         return new ControllerRequest.NewTopic(
                 name, old.partitions().size(), Math.clamp(replicas, 0, Short.MAX_VALUE), new TreeMap<>(), settings);
     }
@@ -144,52 +240,5 @@ record TopicRestore(BackupPorts ports, FolderKeeper folders, BackupNodes nodes, 
 
     private void submit(ControllerRequest request) throws IOException {
         ports.submit(request, deadlines);
-    }
-
-    /** Returns a sentence about the groups that have rejected their positions, or nothing. */
-    private String commit(String topic, Map<String, Map<Integer, OffsetCommitValue>> groups) throws IOException {
-        List<String> left = new ArrayList<>();
-        int tries = 0;
-        for (Map.Entry<String, Map<Integer, OffsetCommitValue>> group : groups.entrySet()) {
-            Errors error = commit(group.getKey(), topic, group.getValue());
-            while (error.exception() instanceof RetriableException && tries++ < COMMIT_TRIES) {
-                deadlines.pause(PAUSE_MS);
-                error = commit(group.getKey(), topic, group.getValue());
-            }
-            if (error != Errors.NONE) {
-                left.add(group.getKey() + " (" + (error == Errors.UNKNOWN_MEMBER_ID ? "has members" : error) + ")");
-            }
-        }
-        return left.isEmpty()
-                ? ""
-                : " The positions of " + left.size() + " groups were not restored: "
-                        + String.join(", ", left.subList(0, Math.min(left.size(), GROUPS_NAMED))) + ".";
-    }
-
-    private Errors commit(String group, String topic, Map<Integer, OffsetCommitValue> offsets) throws IOException {
-        var found = (FindCoordinatorResponseData)
-                ask(ports.nodeId(), FIND_VERSION, new FindCoordinatorRequestData().setKey(group));
-        if (found.errorCode() != Errors.NONE.code()) {
-            return Errors.forCode(found.errorCode());
-        }
-        OffsetCommitRequestTopic positions = new OffsetCommitRequestTopic().setName(topic);
-        offsets.forEach((partition, saved) -> positions
-                .partitions()
-                .add(new OffsetCommitRequestPartition()
-                        .setPartitionIndex(partition)
-                        .setCommittedOffset(saved.offset())
-                        .setCommittedMetadata(saved.metadata())));
-        var request = new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(positions));
-        return ((OffsetCommitResponseData) ask(found.nodeId(), COMMIT_VERSION, request))
-                .topics().getFirst().partitions().stream()
-                        .map(it -> Errors.forCode(it.errorCode()))
-                        .filter(error -> error != Errors.NONE)
-                        .findFirst()
-                        .orElse(Errors.NONE);
-    }
-
-    private ApiMessage ask(int node, short version, ApiMessage request) throws IOException {
-        return deadlines.await(
-                ports.apis().ask(node, version, request).toCompletionStage(), TIMEOUT_MS, "node " + node);
     }
 }

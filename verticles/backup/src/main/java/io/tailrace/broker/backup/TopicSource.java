@@ -12,8 +12,9 @@ import org.apache.kafka.common.Uuid;
  * producers are rejected until it is done.
  *
  * @param topicId that the topic had in the backup
+ * @param skipsDamage true if the restore continues behind damaged objects
  */
-record TopicSource(String folder, PointName point, Uuid topicId) {
+record TopicSource(String folder, PointName point, Uuid topicId, boolean skipsDamage) {
 
     /** Empty unless the topic is being restored. */
     static Optional<TopicSource> of(TopicImage topic) {
@@ -22,10 +23,11 @@ record TopicSource(String folder, PointName point, Uuid topicId) {
 
     static TopicSource parse(String text) {
         String[] parts = text.substring(MirrorState.BACKUP.length()).split("/", -1);
-        return new TopicSource(parts[0], PointName.parse(parts[1]).orElseThrow(), Uuid.fromString(parts[2]));
+        return new TopicSource(
+                parts[0], PointName.parse(parts[1]).orElseThrow(), Uuid.fromString(parts[2]), parts.length > 3);
     }
 
     String text() {
-        return MirrorState.BACKUP + folder + "/" + point.leaf() + "/" + topicId;
+        return MirrorState.BACKUP + folder + "/" + point.leaf() + "/" + topicId + (skipsDamage ? "/partial" : "");
     }
 }

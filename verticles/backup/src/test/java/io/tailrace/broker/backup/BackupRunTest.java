@@ -29,8 +29,6 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a run does about a store that is not as it should be, and about its own growth. */
 final class BackupRunTest {
@@ -57,7 +55,16 @@ final class BackupRunTest {
                 .collect(Collectors.toMap(
                         Map.Entry::getKey, call -> new ExtentCopier(ofLeaders, logs, random, () -> true, 1 << 20)
                                 .copy((BackupCall.UploadRanges) call.getValue())));
-        return new BackupRun(folder, new BackupRun.Surroundings(nodes, own -> LogConfig.DEFAULT, () -> START_MS, 0), 1);
+        return new BackupRun(
+                folder,
+                folder.points(),
+                new BackupRun.Dependencies(
+                        ModelCluster.rules(Long.MAX_VALUE / 2, Long.MAX_VALUE),
+                        nodes,
+                        own -> LogConfig.DEFAULT,
+                        () -> START_MS,
+                        0),
+                1);
     }
 
     @Test
@@ -66,22 +73,6 @@ final class BackupRunTest {
 
         assertThatThrownBy(() -> run.round(logs.cut())).hasMessageContaining("all nodes must share one backup.to");
         assertThat(folder.points()).isEmpty();
-    }
-
-    @Test
-    void uploadsAgainWhatHasDisappearedFromTheStore() throws IOException {
-        BackupRun run = run(folder);
-        run.round(logs.cut());
-        long bytes = run.catalog().bytes();
-        store.objects.keySet().removeIf(name -> name.contains("/data/"));
-
-        assertThat(run.forget(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS)))
-                .isPositive();
-        assertThat(run.round(logs.cut())).isEmpty();
-
-        assertThat(run.catalog().bytes()).isEqualTo(bytes);
-        assertThat(new FolderSweep(folder, 1_000).sweep(run.catalog(), START_MS))
-                .isEmpty();
     }
 
     @Test
@@ -98,17 +89,27 @@ final class BackupRunTest {
         BackupRun successor = run(folder);
         assertThat(successor.round(logs.cut())).isEmpty();
 
-        BackupState state = BackupState.of("", successor.catalog(), "");
-        assertThat(state.lastWholeMs()).isEqualTo(wholeMs).isLessThan(state.lastPointMs());
-        assertThat(state.problem()).contains("a-0 had no leader");
+        assertThat(successor.catalog().laggingSinceMs())
+                .isEqualTo(wholeMs)
+                .isLessThan(successor.catalog().lastPointMs());
+        assertThat(successor.catalog().lag()).contains("a-0 had no leader");
         logs.setLeader("a", true);
         assertThat(successor.round(logs.cut())).isEmpty();
         assertThat(successor.catalog().lag()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME})
-    void findsNoCutWithoutALeaderInAClusterWith(String internalTopic) {
+    @Test
+    void aCutWithoutALeaderIsPartialOnlyIfTransactionsWereUsed() throws IOException {
+        assertThat(cutWithoutALeader(0, false).isPartial()).isFalse();
+        assertThatThrownBy(() -> cutWithoutALeader(1, false)).hasMessage("lost-0 has no leader");
+        ClusterCut cut = cutWithoutALeader(1, true);
+        assertThat(cut.isPartial()).isTrue();
+        assertThat(cut.leftOut().values()).containsExactly("lost-0 has no leader");
+        assertThat(cut.bounds()).containsKey(logs.key("a"));
+    }
+
+    /** @param end of every log, that of the transaction coordinator included */
+    private ClusterCut cutWithoutALeader(long end, boolean acceptsPartial) throws IOException {
         PartitionImage led = PartitionImage.created(0, List.of(1));
         List<Integer> none = List.of();
         PartitionImage lost =
@@ -116,11 +117,17 @@ final class BackupRunTest {
         ClusterImage image = ImageBuilder.apply(
                 logs.cut().image(),
                 List.of(
-                        new MetadataRecord.TopicCreated(internalTopic, new Uuid(7, 1), List.of(led), Map.of()),
+                        new MetadataRecord.TopicCreated(
+                                Topic.TRANSACTION_STATE_TOPIC_NAME, new Uuid(7, 1), List.of(led), Map.of()),
                         new MetadataRecord.TopicCreated("lost", new Uuid(7, 2), List.of(lost), Map.of())));
-
-        assertThatThrownBy(new ClusterCutter(() -> image, (calls, timeoutMs) -> Map.of(), random)::cut)
-                .hasMessage("lost-0 has no leader");
+        BackupNodes nodes = (calls, timeoutMs) -> calls.entrySet().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey,
+                        call -> call.getValue() instanceof BackupCall.FindOffsets find
+                                ? new BackupCall.FoundOffsets(
+                                        find.parts().stream().map(any -> end).toList())
+                                : new BackupCall.Confirmed()));
+        return new ClusterCutter(() -> image, nodes, 1, acceptsPartial).cut();
     }
 
     @Test

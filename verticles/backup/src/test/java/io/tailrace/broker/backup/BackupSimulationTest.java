@@ -68,7 +68,7 @@ final class BackupSimulationTest {
         private final ModelLogs logs;
         private final FaultyStore store;
         private final BackupFolder folder;
-        private final BackupRun.Surroundings around;
+        private final BackupRun.Dependencies around;
         private final NavigableMap<String, Map<PartitionKey, ModelLogs.Expected>> expected = new TreeMap<>();
         private final List<Long> promised = new ArrayList<>();
 
@@ -89,8 +89,12 @@ final class BackupSimulationTest {
             logs = new ModelLogs(random);
             store = new FaultyStore(random, name -> expected.put(name.substring(name.lastIndexOf('/') + 1), atCut));
             folder = new BackupFolder(store, "model-00000000", KEY);
-            around = new BackupRun.Surroundings(
-                    this::ask, own -> own.isEmpty() ? LogConfig.DEFAULT : COMPACTED, () -> nowMs, 500);
+            around = new BackupRun.Dependencies(
+                    ModelCluster.rules(retentionMs, Long.MAX_VALUE),
+                    this::ask,
+                    own -> own.isEmpty() ? LogConfig.DEFAULT : COMPACTED,
+                    () -> nowMs,
+                    500);
             store.failAt(seed % 3 * 0.08);
             if (seed % 5 < 2) {
                 logs.loseLeaders();
@@ -141,7 +145,7 @@ final class BackupSimulationTest {
             }
             if (run == null || nowMs - wroteMs > retentionMs / 2) {
                 run = null;
-                run = new BackupRun(folder, around, random.nextLong());
+                run = new BackupRun(folder, folder.points(), around, random.nextLong());
                 wroteMs = nowMs;
             }
             round(run);
@@ -162,8 +166,9 @@ final class BackupSimulationTest {
 
         private void sweep() throws IOException {
             try {
-                assertThat(new FolderSweep(folder, retentionMs).sweep(run.catalog(), nowMs))
-                        .isEmpty();
+                new FolderSweep(folder, retentionMs).sweep(run.catalog(), nowMs);
+                assertThat(run.catalog().objects())
+                        .allMatch(it -> store.objects.containsKey(folder.name() + "/data/" + it.leaf()));
             } finally {
                 double faultRate = store.failAt(0);
                 checkPoints();
@@ -250,7 +255,7 @@ final class BackupSimulationTest {
             store.deliver();
             logs.settle();
             budget = Integer.MAX_VALUE / 4;
-            run = new BackupRun(folder, around, random.nextLong());
+            run = new BackupRun(folder, folder.points(), around, random.nextLong());
             for (int i = 0; i < 4; i++) {
                 round(run);
             }

@@ -28,6 +28,11 @@ final class FaultyStore implements ObjectStore {
     /** The objects that were read since this was last cleared. */
     final Map<String, byte[]> read = new HashMap<>();
 
+    /** Every object as it was uploaded, also after its deletion. */
+    final Map<String, byte[]> uploaded = new HashMap<>();
+
+    boolean rejectsDeletions;
+
     private final Random random;
     private final Consumer<String> onCreate;
     private final Set<String> everCreated = new HashSet<>();
@@ -95,6 +100,7 @@ final class FaultyStore implements ObjectStore {
 
             @Override
             public void finish() throws IOException {
+                uploaded.put(name, content.toByteArray());
                 change(() -> objects.put(name, content.toByteArray()));
             }
 
@@ -125,6 +131,9 @@ final class FaultyStore implements ObjectStore {
 
     @Override
     public void delete(String name) throws IOException {
+        if (rejectsDeletions) {
+            throw new IOException("the permission to delete is lost");
+        }
         change(() -> objects.remove(name));
     }
 

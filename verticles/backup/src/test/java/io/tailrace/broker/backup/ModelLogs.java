@@ -39,6 +39,7 @@ final class ModelLogs implements LeaderLogs {
         long start;
         int epoch;
         boolean hasLeader = true;
+        boolean isReadable = true;
 
         Stream<Entry> from(long offset) {
             return history.stream().filter(it -> it.offset() >= offset && !compacted.contains(it.offset()));
@@ -97,10 +98,7 @@ final class ModelLogs implements LeaderLogs {
             logs.remove(PartitionKey.of(topic, 0));
             image = ImageBuilder.apply(image, List.of(new MetadataRecord.TopicDeleted(topic.id())));
         } else if (name.equals("c")) {
-            Set<Integer> newer = new HashSet<>();
-            log.history.reversed().stream()
-                    .filter(it -> !newer.add(it.key()))
-                    .forEach(it -> log.compacted.add(it.offset()));
+            compact(name);
         } else if (kind < 96) {
             log.start += random.nextLong(end - log.start + 1);
         } else { // an unclean election
@@ -115,7 +113,7 @@ final class ModelLogs implements LeaderLogs {
         logs.values().forEach(log -> log.history.add(new Entry(log.history.size(), log.epoch, 0, nextValue++)));
     }
 
-    private void create(String name) {
+    void create(String name) {
         Uuid id = new Uuid(random.nextLong(), random.nextLong());
         Map<String, String> settings = name.equals("c") ? Map.of("cleanup.policy", "compact") : Map.of();
         image = ImageBuilder.apply(
@@ -129,10 +127,51 @@ final class ModelLogs implements LeaderLogs {
         Map<PartitionKey, ClusterCut.Bounds> bounds = new LinkedHashMap<>();
         logs.forEach((key, log) ->
                 bounds.put(key, new ClusterCut.Bounds(log.epoch % 2, log.epoch, log.start, log.history.size())));
-        Set<PartitionKey> leaderless = new HashSet<>(logs.keySet());
-        leaderless.removeIf(key -> logs.get(key).hasLeader);
-        bounds.keySet().removeAll(leaderless);
-        return new ClusterCut(image, bounds, leaderless);
+        Map<PartitionKey, String> leaderless = new LinkedHashMap<>();
+        logs.forEach((key, log) -> leaderless.compute(
+                key, (same, none) -> log.hasLeader ? null : key.topicPartition() + " has no leader"));
+        bounds.keySet().removeAll(leaderless.keySet());
+        return new ClusterCut(image, bounds, leaderless, false);
+    }
+
+    /** Returns the logs of a copied disk, which get other records from now on. */
+    ModelLogs copy() {
+        ModelLogs other = new ModelLogs(random);
+        other.image = image;
+        other.changesWhileRead = changesWhileRead;
+        other.nextValue = nextValue + 1_000_000;
+        logs.forEach((key, log) -> {
+            Log copy = new Log();
+            copy.history.addAll(log.history);
+            copy.compacted.addAll(log.compacted);
+            copy.start = log.start;
+            copy.epoch = log.epoch;
+            other.logs.put(key, copy);
+        });
+        return other;
+    }
+
+    PartitionKey key(String topic) {
+        return PartitionKey.of(image.topics().get(topic), 0);
+    }
+
+    /** Deletes all records of a topic, as retention does. */
+    void expire(String topic) {
+        Log log = logs.get(key(topic));
+        log.start = log.history.size();
+    }
+
+    void compact(String topic) {
+        Log log = logs.get(key(topic));
+        Set<Integer> newer = new HashSet<>();
+        log.history.reversed().stream()
+                .filter(it -> !newer.add(it.key()))
+                .forEach(it -> log.compacted.add(it.offset()));
+    }
+
+    /** Makes reads of a topic fail, as a corrupt segment does. */
+    void setReadable(String topic, boolean isReadable) {
+        logs.get(key(topic)).isReadable = isReadable;
     }
 
     Map<PartitionKey, Expected> expected() {
@@ -167,6 +206,9 @@ final class ModelLogs implements LeaderLogs {
     private static Errors check(Log log, Read.Part part) {
         if (log == null || log.epoch != part.leaderEpoch()) {
             return Errors.FENCED_LEADER_EPOCH;
+        }
+        if (!log.isReadable) {
+            return Errors.KAFKA_STORAGE_ERROR;
         }
         long offset = part.fetchOffset();
         boolean continues = offset >= log.start

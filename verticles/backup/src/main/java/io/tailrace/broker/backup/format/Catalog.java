@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.zip.DeflaterOutputStream;
@@ -29,17 +30,33 @@ import java.util.zip.InflaterInputStream;
  * @param copies a partition without one never had a record
  * @param lastPointMs the time of the newest complete point, this one included; 0 if there is none
  * @param settledMs of the objects before this time, later catalogs of the same run list only those that this one lists
- * @param lagging partitions that had no leader, each with the time of the last point that had all of its records
+ * @param lagging partitions that had no leader or could not be copied, each with the time of the last point that had all of its records, or
+ *     {@link #NEVER}
+ * @param partialSinceMs 0, unless the newest point is partial: it may split transactions, or lack records that earlier points have. Then the
+ *     time of the last point that is not partial, or {@link #NEVER}
+ * @param health empty in the catalogs of releases that do not verify their backups
  */
 public record Catalog(
         ClusterImage image,
         Map<PartitionKey, PartitionCopy> copies,
         long lastPointMs,
         long settledMs,
-        Map<PartitionKey, Long> lagging) {
+        Map<PartitionKey, Long> lagging,
+        long partialSinceMs,
+        Optional<Health> health) {
 
-    /** Before the first backup. */
-    public static final Catalog EMPTY = new Catalog(ClusterImage.empty(""), Map.of(), 0, 0);
+    /** The state before the first backup. */
+    public static final Catalog EMPTY =
+            new Catalog(ClusterImage.empty(""), Map.of(), 0, 0, Map.of(), 0, Optional.empty());
+
+    /** Takes the place of a point's time if there has been no such point. */
+    public static final long NEVER = 1;
+
+    /** The findings of the cluster about its backup. */
+    public record Health(Verification verification, List<Incident> incidents) {
+
+        public static final Health NONE = new Health(Verification.NONE, List.of());
+    }
 
     private static final int FORMAT = 1;
 
@@ -50,16 +67,13 @@ public record Catalog(
             List<PartitionCopy> changed,
             long lastPointMs,
             long settledMs,
-            Map<PartitionKey, Long> lagging) {}
+            Map<PartitionKey, Long> lagging,
+            long partialSinceMs,
+            Optional<Health> health) {}
 
     public Catalog {
         copies = Map.copyOf(copies);
         lagging = Map.copyOf(lagging);
-    }
-
-    /** Without lagging partitions. */
-    public Catalog(ClusterImage image, Map<PartitionKey, PartitionCopy> copies, long lastPointMs, long settledMs) {
-        this(image, copies, lastPointMs, settledMs, Map.of());
     }
 
     /** The oldest time of the lagging partitions; 0 if there are none. */
@@ -72,12 +86,40 @@ public record Catalog(
         return lagging.entrySet().stream()
                 .min(Map.Entry.<PartitionKey, Long>comparingByValue()
                         .thenComparing(it -> it.getKey().topicPartition().toString()))
-                .map(it -> "%s%s had no leader, so records after %s may be missing there"
+                .map(it -> "%s%s had no leader or could not be copied, so %s may be missing there"
                         .formatted(
                                 it.getKey().topicPartition(),
                                 lagging.size() > 1 ? " and " + (lagging.size() - 1) + " more partitions" : "",
-                                Instant.ofEpochMilli(it.getValue())))
+                                recordsAtRisk(it.getKey(), it.getValue())))
                 .orElse("");
+    }
+
+    private String recordsAtRisk(PartitionKey partition, long sinceMs) {
+        PartitionCopy copy = copies.get(partition);
+        return sinceMs == NEVER || (copy != null && copy.begunMs() > sinceMs)
+                ? "any records"
+                : "records after " + Instant.ofEpochMilli(sinceMs);
+    }
+
+    public boolean isPartial() {
+        return partialSinceMs > 0;
+    }
+
+    /** Returns a sentence with the operator's choices at a partial point. */
+    public String partialChoices() {
+        return "Restore it with --partial"
+                + (partialSinceMs == NEVER
+                        ? ""
+                        : ", or restore the last whole point with --at " + Instant.ofEpochMilli(partialSinceMs));
+    }
+
+    /** Returns the highest position that a group may have after a restore: the end of a lagging partition, else no limit. */
+    long maxPosition(PartitionKey partition) {
+        PartitionCopy copy = copies.get(partition);
+        if (!lagging.containsKey(partition)) {
+            return Long.MAX_VALUE;
+        }
+        return copy == null ? 0 : copy.end();
     }
 
     /** The size of all records. */
@@ -91,6 +133,11 @@ public record Catalog(
                 .flatMap(copy -> copy.extents().stream())
                 .map(Extent::object)
                 .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** Returns the objects that the cluster has found damaged or missing, also those that only earlier points need. */
+    public Set<ObjectId> knownDamage() {
+        return health.orElse(Health.NONE).verification().damaged().keySet();
     }
 
     /** The differences to an earlier catalog. A partition's copy may disappear only with its topic. */
@@ -107,7 +154,15 @@ public record Catalog(
         Buffer plain = Buffer.buffer();
         RecordWire.write(
                 Stored.class,
-                new Stored(FORMAT, ByteBuffer.wrap(snapshot), changed, lastPointMs, settledMs, lagging),
+                new Stored(
+                        FORMAT,
+                        ByteBuffer.wrap(snapshot),
+                        changed,
+                        lastPointMs,
+                        settledMs,
+                        lagging,
+                        partialSinceMs,
+                        health.map(it -> new Health(it.verification().toStore(), it.incidents()))),
                 plain);
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(packed)) {
@@ -133,7 +188,14 @@ public record Catalog(
                     PartitionKey.of(later.topic(change.topicId()).orElseThrow(), change.partition());
             all.put(partition, change.appliedTo(copies.get(partition)));
         }
-        return new Catalog(later, all, stored.lastPointMs(), stored.settledMs(), stored.lagging());
+        return new Catalog(
+                later,
+                all,
+                stored.lastPointMs(),
+                stored.settledMs(),
+                stored.lagging(),
+                stored.partialSinceMs(),
+                stored.health());
     }
 
     private static ClusterImage decode(ByteBuffer snapshot) throws IOException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -13,6 +14,10 @@ import java.util.regex.Pattern;
  * @param random makes the name unique
  */
 public record ObjectId(long timeMs, long random) {
+
+    /** Oldest first. */
+    public static final Comparator<ObjectId> ORDER =
+            Comparator.comparingLong(ObjectId::timeMs).thenComparingLong(ObjectId::random);
 
     private static final Pattern LEAF = Pattern.compile("([0-9a-f]{12})-([0-9a-f]{16})");
 

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkedEpoch the epoch of the last leader that was seen to have these batches, or -1
  * @param begunMs when this copy began from nothing
  * @param wholeBytes the size after the last time that all of the log was copied again
+ * @param lastChecksum identifies the last batch, so that a later run notices a log with other records at these offsets; 0 if unknown
  */
 public record PartitionCopy(
         Uuid topicId,
@@ -30,10 +31,12 @@ public record PartitionCopy(
         int checkedEpoch,
         long begunMs,
         long wholeBytes,
-        List<Extent> extents) {
+        List<Extent> extents,
+        long lastChecksum) {
 
     public static PartitionCopy empty(PartitionKey partition, long start, long nowMs) {
-        return new PartitionCopy(partition.topicId(), partition.partition(), start, start, -1, -1, nowMs, 0, List.of());
+        return new PartitionCopy(
+                partition.topicId(), partition.partition(), start, start, -1, -1, nowMs, 0, List.of(), 0);
     }
 
     public long bytes() {
@@ -46,15 +49,25 @@ public record PartitionCopy(
             return this;
         }
         List<Extent> kept = extents.stream().filter(it -> it.to() > offset).toList();
-        return new PartitionCopy(topicId, partition, offset, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, kept);
+        return new PartitionCopy(
+                topicId, partition, offset, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, kept, lastChecksum);
     }
 
     /** With extents that continue it, read from the leader of that epoch. */
-    public PartitionCopy continued(List<Extent> more, int epochOfLastBatch, int leaderEpoch) {
+    public PartitionCopy continued(List<Extent> more, int epochOfLastBatch, long checksum, int leaderEpoch) {
         List<Extent> all = Stream.concat(extents.stream(), more.stream()).toList();
         long reached = more.isEmpty() ? end : more.getLast().to();
         return new PartitionCopy(
-                topicId, partition, start, reached, epochOfLastBatch, leaderEpoch, begunMs, wholeBytes, all);
+                topicId,
+                partition,
+                start,
+                reached,
+                epochOfLastBatch,
+                leaderEpoch,
+                begunMs,
+                wholeBytes,
+                all,
+                more.isEmpty() ? lastChecksum : checksum);
     }
 
     /** With these extents in place of those that they overlap. */
@@ -64,7 +77,8 @@ public record PartitionCopy(
 
     /** After all of the log was copied again. */
     public PartitionCopy renewed() {
-        return new PartitionCopy(topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, bytes(), extents);
+        return new PartitionCopy(
+                topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, bytes(), extents, lastChecksum);
     }
 
     /** This copy with only the extents that an earlier state lacks. */
@@ -94,6 +108,7 @@ public record PartitionCopy(
     }
 
     private PartitionCopy with(List<Extent> changed) {
-        return new PartitionCopy(topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, changed);
+        return new PartitionCopy(
+                topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, changed, lastChecksum);
     }
 }

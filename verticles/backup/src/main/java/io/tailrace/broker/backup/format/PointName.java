@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
  * @param id the time of the point, and the random number of the run that wrote it
  * @param baseMs the time of the base that the point's changes apply to; the base is of the same run
  * @param isComplete false if the catalog only saves the progress of a long copy, and cannot be restored
- * @param followsDeletion whether a topic was deleted since the catalog before
+ * @param followsDeletion true if a topic was deleted since the previous catalog, or if partial points begin here; retention then keeps
+ *     the previous point
  */
 public record PointName(ObjectId id, long baseMs, boolean isComplete, boolean followsDeletion) {
 

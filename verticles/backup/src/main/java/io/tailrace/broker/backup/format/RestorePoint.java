@@ -9,44 +9,60 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** A complete point of a backup, read from the store. */
 public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog) {
 
     /**
-     * The newest point at or before a time.
+     * Returns the newest readable point at or before a time.
      *
      * @param backup the name of a folder; may be left out if the store has only one
+     * @param warnings receives a sentence for each newer point that is damaged
      * @throws IOException with a message for the operator
      */
-    public static RestorePoint find(ObjectStore store, String secret, Optional<String> backup, long atMs)
+    public static RestorePoint find(
+            ObjectStore store, String secret, Optional<String> backup, long atMs, Consumer<String> warnings)
             throws IOException {
         BackupFolder folder = folder(store, secret, backup);
         List<PointName> points = complete(folder.points());
         if (points.isEmpty()) {
             throw new IOException("the backup " + folder.name() + " has no complete point");
         }
-        PointName name = points.reversed().stream()
-                .filter(it -> it.timeMs() <= atMs)
-                .findFirst()
-                .orElseThrow(() -> new IOException("the oldest point of the backup is from "
-                        + Instant.ofEpochMilli(points.getFirst().timeMs()) + "; choose a later time"));
-        return new RestorePoint(folder, name, folder.read(name));
+        if (points.getFirst().timeMs() > atMs) {
+            throw new IOException("the oldest point of the backup is from "
+                    + Instant.ofEpochMilli(points.getFirst().timeMs()) + "; choose a later time");
+        }
+        return newest(folder, points, atMs, warnings)
+                .orElseThrow(() -> new IOException("the backup " + folder.name() + " has no readable point"
+                        + (atMs == Long.MAX_VALUE ? "" : " until " + Instant.ofEpochMilli(atMs))));
     }
 
-    /** The newest point at or before a time with a wanted topic of that name: the last one before its deletion, if it was deleted. */
+    /** Returns the newest readable point at or before a time that has a wanted topic of that name. */
     public static Optional<RestorePoint> findWith(
-            BackupFolder folder, String topic, Predicate<TopicImage> wanted, long atMs) throws IOException {
+            BackupFolder folder, String topic, Predicate<TopicImage> wanted, long atMs, Consumer<String> warnings)
+            throws IOException {
         List<PointName> all =
                 folder.points().stream().filter(it -> it.timeMs() <= atMs).toList();
+        List<PointName> points = complete(all);
         for (PointName name : lastOfEachTopic(all).reversed()) {
-            Catalog catalog = folder.read(name);
-            if (catalog.image().topic(topic).filter(wanted).isPresent()) {
-                return Optional.of(new RestorePoint(folder, name, catalog));
+            Optional<RestorePoint> found = newest(folder, points, name.timeMs(), warnings)
+                    .filter(it -> it.catalog.image().topic(topic).filter(wanted).isPresent());
+            if (found.isPresent()) {
+                return found;
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns the newest of these points that is readable, and not later than a time. */
+    public static Optional<RestorePoint> newest(
+            BackupFolder folder, List<PointName> points, long atMs, Consumer<String> warnings) throws IOException {
+        return folder.readNewest(
+                points.stream().filter(it -> it.timeMs() <= atMs).toList(),
+                (point, damage) -> warnings.accept("The point " + Instant.ofEpochMilli(point.timeMs())
+                        + " is skipped, because " + damage.getMessage() + "."));
     }
 
     /** The points before deletions of topics, and the newest point; oldest first. */

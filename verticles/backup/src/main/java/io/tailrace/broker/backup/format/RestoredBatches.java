@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.backup.format;
 
+import io.tailrace.broker.backup.store.DamagedObjectException;
+import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.protocol.record.BatchChecks;
 import io.tailrace.protocol.record.BatchLayout;
 import io.tailrace.protocol.record.BatchVerdict;
@@ -9,25 +11,38 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The batches of a partition as a restore writes them: those of its copy, checked, and then an abort marker for each transaction that is still
  * open. Every reader of one copy gets the same bytes.
+ *
+ * <p>Damage becomes a gap in the offsets, as compaction leaves one. Transactions that are open before a gap are aborted in it, as far as it
+ * has offsets for their markers: otherwise a later commit of the same producer could reveal aborted records.
  */
 public final class RestoredBatches {
 
     private static final int PIECE_BYTES = 1 << 20;
 
     /** Base offset and length. */
-    private static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
+    static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
+
+    private static final String UNLISTED = "the catalog lists no object for them";
 
     /** Takes whole batches, which are valid until it returns. */
     @FunctionalInterface
@@ -37,19 +52,33 @@ public final class RestoredBatches {
 
     private final BackupFolder folder;
     private final PartitionCopy copy;
+    private final MissingRange.Handler missing;
     private final BatchSink sink;
+    private final byte[] prefix = new byte[PREFIX_BYTES];
     private final RecordBatchView batch = new RecordBatchView();
 
     /** The epoch of each producer with an open transaction. */
-    private final Map<Long, Short> open = new TreeMap<>();
+    private final NavigableMap<Long, Short> open = new TreeMap<>();
 
     private ByteBuffer piece;
     private long nextOffset;
     private int leaderEpoch;
     private long timestampMs;
+    private int aborted;
 
-    private RestoredBatches(BackupFolder folder, PartitionCopy copy, BatchSink sink) {
+    /** The position of the next batch in the object that is being read. */
+    private int position;
+
+    /** The offsets before this one have been passed on, or are known to have no records. */
+    private long covered;
+
+    /** Why the records from {@link #covered} on cannot be read; null while there is no gap. */
+    private @Nullable String damage;
+
+    private RestoredBatches(BackupFolder folder, PartitionCopy copy, MissingRange.Handler missing, BatchSink sink) {
         this.folder = folder;
+        this.missing = missing;
+        this.covered = copy.start();
         this.copy = copy;
         this.sink = sink;
         this.piece = ByteBuffer.allocate(Math.clamp(copy.bytes(), PREFIX_BYTES, PIECE_BYTES));
@@ -59,69 +88,154 @@ public final class RestoredBatches {
      * Passes all batches to the sink, about a megabyte at a time. The first batch may begin below the copy's start.
      *
      * @return the number of transactions that were aborted
+     * @throws DamagedObjectException at the first missing range
      */
     public static int read(BackupFolder folder, PartitionCopy copy, BatchSink sink) throws IOException {
-        return read(folder, copy, List.of(), sink);
+        return read(folder, copy, List.of(), MissingRange.Handler.FAIL, sink);
     }
 
-    /** As the other {@code read}, with more records at the end. */
-    public static int read(BackupFolder folder, PartitionCopy copy, List<SimpleRecord> additions, BatchSink sink)
+    /** Like {@link #read(BackupFolder, PartitionCopy, BatchSink)}, but continues behind damage, and appends more records. */
+    public static int read(
+            BackupFolder folder,
+            PartitionCopy copy,
+            List<SimpleRecord> additions,
+            MissingRange.Handler missing,
+            BatchSink sink)
             throws IOException {
-        return new RestoredBatches(folder, copy, sink).read(additions);
+        return new RestoredBatches(folder, copy, missing, sink).read(additions);
     }
 
     private int read(List<SimpleRecord> additions) throws IOException {
-        long covered = copy.start();
+        long listed = copy.start();
         for (Extent extent : copy.extents()) {
-            if (extent.from() > covered) {
-                break;
+            if (extent.from() > listed) {
+                beginGap(UNLISTED);
             }
-            try {
-                read(extent);
-            } catch (EOFException cut) {
-                throw new IOException("the object " + extent.object().leaf() + " is incomplete", cut);
-            }
-            covered = extent.to();
+            read(extent);
+            listed = extent.to();
         }
-        if (covered != copy.end()) {
-            throw new IOException("the backup lacks the records from offset " + covered);
+        if (listed < copy.end()) {
+            beginGap(UNLISTED);
         }
+        put(endGap(copy.end()));
         nextOffset = copy.end();
-        open.forEach(this::abort);
+        put(abortOpenTransactions(Long.MAX_VALUE));
         flush();
         for (SimpleRecord record : additions) {
             sink.accept(MemoryRecords.withRecords(nextOffset++, Compression.NONE, leaderEpoch, record)
                     .buffer());
         }
-        return open.size();
+        return aborted;
     }
 
     private void read(Extent extent) throws IOException {
-        DataInputStream in = new DataInputStream(folder.read(extent));
-        byte[] prefix = new byte[PREFIX_BYTES];
-        for (int left = extent.bytes(); left > 0; ) {
+        int end = extent.position() + extent.bytes();
+        DamagedExtent search = null;
+        position = extent.position();
+        while (position < end) {
+            Optional<String> failure = readIntact(extent, end);
+            if (failure.isPresent()) {
+                beginGap(failure.get());
+                search = search != null ? search : new DamagedExtent(folder, extent);
+                position = search.nextBatch(position, nextOffset);
+            }
+        }
+        if (damage == null) {
+            covered = Math.max(covered, extent.to());
+        }
+    }
+
+    /** Reads batches until the extent ends, or returns the reason why the batch at {@link #position} is unreadable. */
+    private Optional<String> readIntact(Extent extent, int end) throws IOException {
+        DataInputStream in = new DataInputStream(folder.read(extent.object(), position, end - position));
+        while (position < end) {
+            int size;
+            try {
+                size = readBatch(in, extent, end - position);
+            } catch (DamagedObjectException damaged) {
+                return Optional.of(Deadlines.reason(damaged));
+            }
+            position += size;
+            if (batch.nextOffset() > copy.start()) {
+                keepBatch(size);
+            }
+            if (piece.position() >= PIECE_BYTES) {
+                flush();
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Reads a batch to the position of {@link #piece}, checks it, and returns its size. */
+    private int readBatch(DataInputStream in, Extent extent, int maxBytes) throws IOException {
+        try {
             in.readFully(prefix);
             int size = PREFIX_BYTES + ByteBuffer.wrap(prefix).getInt(Long.BYTES);
-            if (size < BatchLayout.HEADER_BYTES || size > left) {
-                throw damaged(extent);
+            if (size >= BatchLayout.HEADER_BYTES && size <= maxBytes) {
+                makeRoom(size);
+                int at = piece.position();
+                in.readFully(piece.put(at, prefix).array(), at + PREFIX_BYTES, size - PREFIX_BYTES);
+                batch.at(piece, at);
+                if (BatchChecks.integrity(batch) == BatchVerdict.VALID && batch.baseOffset() >= nextOffset) {
+                    return size;
+                }
             }
-            if (size > piece.remaining()) {
-                flush();
-                piece = size > piece.capacity() ? ByteBuffer.allocate(size) : piece;
-            }
-            int at = piece.position();
-            in.readFully(piece.put(prefix).array(), at + PREFIX_BYTES, size - PREFIX_BYTES);
-            batch.at(piece, at);
-            if (BatchChecks.integrity(batch) != BatchVerdict.VALID || batch.baseOffset() < nextOffset) {
-                throw damaged(extent);
-            }
-            nextOffset = batch.nextOffset();
-            piece.position(nextOffset > copy.start() ? at + size : at);
-            if (nextOffset > copy.start()) {
-                takeIn();
-            }
-            left -= size;
+        } catch (EOFException cut) {
+            throw folder.incomplete(BackupFolder.DATA, extent.object().leaf());
         }
+        throw new DamagedObjectException(
+                "the object " + extent.object().leaf() + " has an invalid batch after offset " + nextOffset, null);
+    }
+
+    private void keepBatch(int size) throws IOException {
+        if (damage != null) {
+            byte[] behindGap = Arrays.copyOfRange(piece.array(), piece.position(), piece.position() + size);
+            put(endGap(batch.baseOffset()));
+            makeRoom(size);
+            batch.at(piece.put(piece.position(), behindGap), piece.position());
+        }
+        piece.position(piece.position() + size);
+        nextOffset = batch.nextOffset();
+        covered = nextOffset;
+        takeIn();
+    }
+
+    private void beginGap(String reason) {
+        damage = damage != null ? damage : reason;
+    }
+
+    /** Reports the gap, and returns the batches that take its place. */
+    private List<ByteBuffer> endGap(long to) throws IOException {
+        String reason = damage;
+        damage = null;
+        if (reason == null || to <= covered) {
+            return List.of();
+        }
+        missing.onMissing(new MissingRange(covered, to, open.size(), reason));
+        nextOffset = covered;
+        List<ByteBuffer> batches = abortOpenTransactions(to);
+        if (nextOffset < to && to == copy.end()) {
+            batches.add(emptyBatch(to - 1)); // producers must not get the missing offsets again
+        }
+        return batches;
+    }
+
+    private ByteBuffer emptyBatch(long offset) {
+        ByteBuffer header = ByteBuffer.allocate(BatchLayout.HEADER_BYTES);
+        DefaultRecordBatch.writeEmptyHeader(
+                header,
+                RecordBatch.MAGIC_VALUE_V2,
+                RecordBatch.NO_PRODUCER_ID,
+                RecordBatch.NO_PRODUCER_EPOCH,
+                RecordBatch.NO_SEQUENCE,
+                offset,
+                offset,
+                leaderEpoch,
+                TimestampType.CREATE_TIME,
+                timestampMs,
+                false,
+                false);
+        return header.flip();
     }
 
     private void takeIn() {
@@ -134,20 +248,36 @@ public final class RestoredBatches {
         }
     }
 
-    private void abort(long producerId, short epoch) {
-        ByteBuffer marker = MemoryRecords.withEndTransactionMarker(
-                        nextOffset++,
-                        timestampMs,
-                        leaderEpoch,
-                        producerId,
-                        epoch,
-                        new EndTransactionMarker(ControlRecordType.ABORT, 0))
-                .buffer();
-        if (marker.remaining() > piece.remaining()) {
-            piece = ByteBuffer.allocate(2 * piece.capacity() + marker.remaining())
+    /** Returns abort markers for the open transactions, as many as there are offsets below a limit. */
+    private List<ByteBuffer> abortOpenTransactions(long offsetLimit) {
+        List<ByteBuffer> markers = new ArrayList<>();
+        while (!open.isEmpty() && nextOffset < offsetLimit) {
+            Map.Entry<Long, Short> producer = open.pollFirstEntry();
+            markers.add(MemoryRecords.withEndTransactionMarker(
+                            nextOffset++,
+                            timestampMs,
+                            leaderEpoch,
+                            producer.getKey(),
+                            producer.getValue(),
+                            new EndTransactionMarker(ControlRecordType.ABORT, 0))
+                    .buffer());
+        }
+        aborted += markers.size();
+        return markers;
+    }
+
+    private void put(List<ByteBuffer> batches) {
+        for (ByteBuffer added : batches) {
+            makeRoom(added.remaining());
+            piece.put(added);
+        }
+    }
+
+    private void makeRoom(int bytes) {
+        if (bytes > piece.remaining()) {
+            piece = ByteBuffer.allocate(piece.position() + bytes + Math.min(piece.capacity(), PIECE_BYTES / 4))
                     .put(piece.flip());
         }
-        piece.put(marker);
     }
 
     private void flush() throws IOException {
@@ -155,10 +285,5 @@ public final class RestoredBatches {
             sink.accept(piece.slice(0, piece.position()));
         }
         piece.clear();
-    }
-
-    private IOException damaged(Extent extent) {
-        return new IOException(
-                "the object " + extent.object().leaf() + " has an invalid batch after offset " + nextOffset);
     }
 }

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -44,7 +45,8 @@ public final class SavedPositions {
     }
 
     /** The positions in one topic, by group and partition. */
-    public static Map<String, Map<Integer, OffsetCommitValue>> read(RestorePoint point, TopicImage topic)
+    public static Map<String, Map<Integer, OffsetCommitValue>> read(
+            RestorePoint point, TopicImage topic, Function<PartitionKey, MissingRange.Handler> missing)
             throws IOException {
         SavedPositions positions = new SavedPositions(
                 point,
@@ -53,7 +55,7 @@ public final class SavedPositions {
         for (Map.Entry<PartitionKey, PartitionCopy> it :
                 point.catalog().copies().entrySet()) {
             if (it.getKey().topic().equals(Topic.GROUP_METADATA_TOPIC_NAME)) {
-                positions.replay(it.getValue());
+                positions.replay(it.getValue(), missing.apply(it.getKey()));
             }
         }
         Map<String, Map<Integer, OffsetCommitValue>> groups = new TreeMap<>();
@@ -70,7 +72,7 @@ public final class SavedPositions {
             return List.of();
         }
         SavedPositions positions = new SavedPositions(point, any -> true);
-        positions.replay(copy);
+        positions.replay(copy, MissingRange.Handler.IGNORE); // the restore of the partition reports damage
         List<SimpleRecord> records = new ArrayList<>();
         positions.commits.forEach((key, commit) -> {
             if (positions.moveBack(key, commit)) {
@@ -86,11 +88,7 @@ public final class SavedPositions {
         Catalog catalog = point.catalog();
         long end = catalog.image()
                 .topic(key.topic())
-                .map(topic -> PartitionKey.of(topic, key.partition()))
-                .filter(catalog.lagging()::containsKey)
-                .map(it -> catalog.copies()
-                        .getOrDefault(it, PartitionCopy.empty(it, 0, 0))
-                        .end())
+                .map(topic -> catalog.maxPosition(PartitionKey.of(topic, key.partition())))
                 .orElse(Long.MAX_VALUE);
         boolean isBeyond = value(commit).offset() > end;
         if (isBeyond) {
@@ -103,8 +101,8 @@ public final class SavedPositions {
         return (OffsetCommitValue) requireNonNull(commit.value());
     }
 
-    private void replay(PartitionCopy copy) throws IOException {
-        RestoredBatches.read(point.folder(), copy, batches -> MemoryRecords.readableRecords(batches)
+    private void replay(PartitionCopy copy, MissingRange.Handler missing) throws IOException {
+        RestoredBatches.read(point.folder(), copy, List.of(), missing, batches -> MemoryRecords.readableRecords(batches)
                 .batches()
                 .forEach(this::replay));
     }

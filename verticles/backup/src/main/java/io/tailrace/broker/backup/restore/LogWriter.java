@@ -2,7 +2,6 @@
 package io.tailrace.broker.backup.restore;
 
 import io.tailrace.broker.backup.format.PartitionCopy;
-import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.RestoredBatches;
 import io.tailrace.cluster.bus.PartitionKey;
 import io.tailrace.log.AppendOrigin;
@@ -33,29 +32,29 @@ final class LogWriter implements AutoCloseable {
                 directories, ShardLogConfig.of(number), none -> false, LogConfig.DEFAULT, System.currentTimeMillis());
     }
 
+    /** Passes the batches of a partition to a sink, and returns the number of transactions that were aborted. */
+    interface BatchSource {
+        int readInto(RestoredBatches.BatchSink sink) throws IOException;
+    }
+
     /** Returns the number of transactions that were aborted. */
-    int write(RestorePoint point, PartitionKey partition, PartitionCopy copy, LogConfig config) throws IOException {
+    int write(PartitionKey partition, PartitionCopy copy, LogConfig config, BatchSource source) throws IOException {
         shard.makeRoom(written++);
         PartitionLog log = shard.create(
                 partition.topicPartition(),
                 partition.topicId(),
                 config.withFlush(AT_THE_END),
                 System.currentTimeMillis());
-        int aborted =
-                RestoredBatches.read(point.folder(), copy, RestoreAdditions.of(point, partition, copy), batches -> {
-                    startAt(log, Math.min(copy.start(), batches.getLong(0)));
-                    AppendResult result = log.append(
-                            batches,
-                            ANY_EPOCH,
-                            AppendOrigin.REPLICATION,
-                            TransactionTerms.NONE,
-                            System.currentTimeMillis());
-                    if (result instanceof AppendResult.Rejected rejected) {
-                        throw new IOException(rejected.error() + ": " + rejected.message());
-                    }
-                    endTurn();
-                    log.onHighWatermark(log.logEndOffset());
-                });
+        int aborted = source.readInto(batches -> {
+            startAt(log, Math.min(copy.start(), batches.getLong(0)));
+            AppendResult result = log.append(
+                    batches, ANY_EPOCH, AppendOrigin.REPLICATION, TransactionTerms.NONE, System.currentTimeMillis());
+            if (result instanceof AppendResult.Rejected rejected) {
+                throw new IOException(rejected.error() + ": " + rejected.message());
+            }
+            endTurn();
+            log.onHighWatermark(log.logEndOffset());
+        });
         startAt(log, copy.start());
         if (copy.start() > log.logStartOffset()) {
             log.advanceLogStart(copy.start());

@@ -3,9 +3,11 @@ package io.tailrace.broker.backup.restore;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tailrace.broker.backup.format.MissingRange;
 import io.tailrace.broker.backup.format.PartitionCopy;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.broker.backup.format.RestoredBatches;
+import io.tailrace.broker.backup.store.DamagedObjectException;
 import io.tailrace.broker.backup.store.Deadlines;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.controller.MetaProperties;
@@ -37,6 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Restores one node: writes its replicas and the new cluster's metadata into empty directories. The node must not be running. */
 public final class NodeRestore {
@@ -45,7 +48,7 @@ public final class NodeRestore {
     private static final int THREADS = 8;
 
     /** @param bytes of the records that were read and checked */
-    public record Totals(int partitions, long bytes, int abortedTransactions) {}
+    public record Totals(int partitions, long bytes, int abortedTransactions, Findings findings) {}
 
     /** @param layers the settings that topics inherit on this node */
     public record Destination(int nodeId, List<Path> logDirs, Path metadataDir, ConfigLayers layers) {}
@@ -61,6 +64,7 @@ public final class NodeRestore {
 
     private final Queue<Map.Entry<PartitionKey, PartitionCopy>> waiting;
     private final int partitions;
+    private final Findings findings;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicInteger aborted = new AtomicInteger();
 
@@ -70,17 +74,26 @@ public final class NodeRestore {
                 .sorted(Comparator.comparingLong(it -> -it.getValue().bytes()))
                 .collect(Collectors.toCollection(ConcurrentLinkedQueue::new));
         this.partitions = waiting.size();
+        this.findings = new Findings(point);
     }
 
-    /** Reads, decrypts and checks the records of these partitions, and writes nothing. */
+    /** Reads, decrypts and checks the records of these partitions, and writes nothing. The findings have all damage. */
     public static Totals verify(RestorePoint point, Predicate<PartitionKey> wanted) throws IOException {
         NodeRestore restore = new NodeRestore(point, wanted);
-        return restore.inParallel(number ->
-                restore.drain((partition, copy) -> RestoredBatches.read(point.folder(), copy, batches -> {})));
+        return restore.inParallel(number -> restore.drain((partition, copy) -> RestoredBatches.read(
+                point.folder(),
+                copy,
+                List.of(),
+                restore.findings.recording(partition),
+                restore.findings.watching(partition, batches -> {}))));
     }
 
-    /** @param cluster from {@link RestoredCluster}; the node must be one of its nodes */
-    public static Totals restore(RestorePoint point, ClusterImage cluster, Destination to) throws IOException {
+    /**
+     * @param cluster from {@link RestoredCluster}; the node must be one of its nodes
+     * @throws DamagedObjectException at the first damage, unless the restore is partial
+     */
+    public static Totals restore(RestorePoint point, ClusterImage cluster, Destination to, RestoreOptions options)
+            throws IOException {
         for (Path dir : Stream.concat(to.logDirs().stream(), Stream.of(to.metadataDir()))
                 .toList()) {
             requireEmpty(dir);
@@ -96,7 +109,19 @@ public final class NodeRestore {
             try (LogWriter writer = new LogWriter(directories, number)) {
                 restore.drain((partition, copy) -> {
                     Map<String, String> own = cluster.configs(ConfigTarget.topic(partition.topic()));
-                    return writer.write(point, partition, copy, TopicConfigs.logConfig(to.layers(), own));
+                    List<SimpleRecord> additions = RestoreAdditions.of(point, partition, copy, options);
+                    MissingRange.Handler missing =
+                            options.partial() ? restore.findings.recording(partition) : MissingRange.Handler.FAIL;
+                    return writer.write(
+                            partition,
+                            copy,
+                            TopicConfigs.logConfig(to.layers(), own),
+                            sink -> RestoredBatches.read(
+                                    point.folder(),
+                                    copy,
+                                    additions,
+                                    missing,
+                                    restore.findings.watching(partition, sink)));
                 });
             }
         });
@@ -129,7 +154,10 @@ public final class NodeRestore {
                 bytes.addAndGet(next.getValue().bytes());
             } catch (IOException | StorageException failed) {
                 waiting.clear();
-                throw new IOException(next.getKey().topicPartition() + ": " + Deadlines.reason(failed), failed);
+                String message = next.getKey().topicPartition() + ": " + Deadlines.reason(failed);
+                throw failed instanceof DamagedObjectException
+                        ? new DamagedObjectException(message, failed)
+                        : new IOException(message, failed);
             }
         }
     }
@@ -158,6 +186,6 @@ public final class NodeRestore {
             }
             throw failed;
         }
-        return new Totals(partitions, bytes.get(), aborted.get());
+        return new Totals(partitions, bytes.get(), aborted.get(), findings);
     }
 }

@@ -3,7 +3,6 @@ package io.tailrace.broker.backup.restore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.RestorePoint;
 import io.tailrace.cluster.controller.scaling.ScalingNodes;
 import io.tailrace.cluster.metadata.BrokerImage;
@@ -46,9 +45,11 @@ public final class RestoredCluster {
 
     private static final long PRODUCER_IDS_PER_MS = 1_000;
 
-    /** Settings that describe the old cluster's backup and moves. */
-    private static final Set<String> DROPPED =
-            Set.of(BackupFolder.ID_SETTING, ScalingNodes.KEY, ScalingNodes.STATELESS);
+    /** Settings that describe the old cluster's moves. */
+    private static final Set<String> DROPPED = Set.of(ScalingNodes.KEY, ScalingNodes.STATELESS);
+
+    /** Begins the names of the settings that describe the old cluster's backup. */
+    private static final String BACKUP_SETTINGS = "backup.";
 
     private final ClusterImage old;
     private final List<Integer> nodes;
@@ -118,7 +119,7 @@ public final class RestoredCluster {
     /** Keeps the settings for all nodes, and those of the nodes that exist again. */
     private Optional<MetadataRecord> settings(MetadataRecord.ConfigChanged of) {
         Map<String, String> kept = new TreeMap<>(of.set());
-        kept.keySet().removeAll(DROPPED);
+        kept.keySet().removeIf(key -> DROPPED.contains(key) || key.startsWith(BACKUP_SETTINGS));
         boolean applies = of.target().equals(ConfigTarget.brokerDefaults())
                 || (keepsReplicas && nodes.stream().map(ConfigTarget::broker).anyMatch(of.target()::equals));
         return applies ? Optional.of(new MetadataRecord.ConfigChanged(of.target(), kept, List.of())) : Optional.empty();

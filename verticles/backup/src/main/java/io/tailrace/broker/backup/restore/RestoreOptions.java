@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.backup.restore;
+
+import io.tailrace.cluster.metadata.ClusterImage;
+import io.tailrace.cluster.metadata.ConfigTarget;
+import io.tailrace.cluster.metadata.ImageBuilder;
+import io.tailrace.cluster.metadata.MetadataRecord;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.internals.Topic;
+
+/**
+ * The operator's choices for the restore of a cluster. All nodes need the same.
+ *
+ * @param partial whether to continue behind damaged objects
+ * @param schemaIdsToSkip the old cluster may have registered schemas after the point, and clients remember their ids
+ */
+public record RestoreOptions(boolean partial, int schemaIdsToSkip) {
+
+    public static final int MIN_SCHEMA_IDS_TO_SKIP = 100_000;
+
+    /** The settings of a topic that keep all of its records. */
+    public static final Map<String, String> NO_RETENTION =
+            Map.of(TopicConfig.RETENTION_MS_CONFIG, "-1", TopicConfig.RETENTION_BYTES_CONFIG, "-1");
+
+    /** Returns the metadata with {@link #NO_RETENTION} on all topics of users. */
+    public static ClusterImage withoutRetention(ClusterImage cluster) {
+        return ImageBuilder.apply(
+                cluster,
+                cluster.topics().keySet().stream()
+                        .filter(name -> !Topic.isInternal(name))
+                        .<MetadataRecord>map(name ->
+                                new MetadataRecord.ConfigChanged(ConfigTarget.topic(name), NO_RETENTION, List.of()))
+                        .toList());
+    }
+}
