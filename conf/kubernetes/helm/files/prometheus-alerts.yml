@@ -128,6 +128,22 @@ groups:
         annotations:
           summary: "The newest point of the backup is {{ $value | humanizeDuration }} old; tailrace backup status shows why"
 
+      # A lost store, a second writer, records that the backup has missed, or damage that is not repaired.
+      - alert: TailraceBackupHasProblems
+        expr: max by (job) (tailrace_backup_problems) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup has lost or missed data, or cannot reach its store; tailrace backup status shows why"
+
+      # Three times the default of backup.verify.interval.ms.
+      - alert: TailraceBackupIsNotVerified
+        expr: min by (job) (tailrace_backup_verified_age_seconds) > 3 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup was last read back {{ $value | humanizeDuration }} ago; see tailrace backup status, and raise backup.verify.bytes.per.second if a pass takes too long"
+
       - alert: TailraceMirrorHasProblems
         expr: max by (job) (tailrace_mirror_problems) > 0
         for: 5m

@@ -11,6 +11,8 @@ final class GuidesIT {
 
     @ParameterizedTest
     @CsvSource({
+        "backup.md,          Back up a node and restore it",
+        "migration.md,       Move a topic and its group",
         "schema-registry.md, Write and read records with a schema",
         "security.md,        Expose a broker safely",
         "share-groups.md,    Two consumers on one partition"
