@@ -3,7 +3,7 @@ package io.tailrace.broker;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.api.config.CommandConfigsApi;
-import io.tailrace.broker.backup.BackupPorts;
+import io.tailrace.broker.backup.BackupDependencies;
 import io.tailrace.broker.backup.BackupVerticle;
 import io.tailrace.broker.bus.Bus;
 import io.tailrace.broker.config.BackupKeys;
@@ -37,7 +37,7 @@ final class BackupDeployment implements CommandConfigsApi.Resource {
         this.verticle = BackupKeys.of(config)
                 .map(rules -> new BackupVerticle(
                         rules,
-                        new BackupPorts(
+                        new BackupDependencies(
                                 config.node().id(),
                                 bus,
                                 metadata.view(),

@@ -10,10 +10,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What nodes ask each other for a backup, and the responses. Only nodes with {@code backup.to} receive these. */
+/** The requests and responses between nodes for a backup. Only nodes with {@code backup.to} receive these. */
 sealed interface BackupCall {
 
-    /** Returns when the node's transaction coordinators have loaded their state, with {@link Confirmed}. */
+    /** Returns {@link Confirmed} once the node's transaction coordinators have loaded their state. */
     record AwaitCoordinators(long imageVersion) implements BackupCall {}
 
     /** Returns {@link Confirmed} when no transaction of the node has only some of its markers. No more markers are written until the release. */
@@ -35,15 +35,16 @@ sealed interface BackupCall {
     /**
      * Uploads ranges of partitions that the node leads, in order, and returns {@link Uploaded}.
      *
-     * @param timeMs for the names of the objects
+     * @param timeMs the time that goes into the names of the objects
      * @param budgetMs after this time the node begins no further read
      */
     record UploadRanges(String folder, long timeMs, long budgetMs, List<Wanted> ranges) implements BackupCall {}
 
     /**
-     * @param lastEpoch of the batch before {@code from}, to detect a truncation; or -1
-     * @param lifetime only ranges with the same text share an object, so that records that stay do not keep those that expire
-     * @param lastChecksum of the batch before {@code from}, if the leader must compare it; else 0
+     * @param lastEpoch the leader epoch of the batch before {@code from}, which detects a truncation; or -1
+     * @param lifetime the topic's retention. Only ranges with the same one share an object, so that long-lived records do not keep expired
+     *     ones in the store
+     * @param lastChecksum the checksum of the batch before {@code from}, if the leader must compare it; else 0
      */
     record Wanted(
             PartitionKey partition,
@@ -62,9 +63,9 @@ sealed interface BackupCall {
 
     /**
      * @param error OFFSET_OUT_OF_RANGE if the log does not continue the copy; INVALID_RECORD if its batch before the range is another one
-     * @param extents from the start of the range, without gaps; they may end before the range does
+     * @param extents cover the range from its start without gaps, and may end before it does
      * @param compactedAt the highest high watermark at which batches with missing records were read; -1 if there were none
-     * @param lastChecksum of the last batch in the extents; 0 if unknown
+     * @param lastChecksum the checksum of the last batch in the extents; 0 if unknown
      */
     record Reached(Errors error, List<Extent> extents, int lastEpoch, long compactedAt, long lastChecksum) {
 

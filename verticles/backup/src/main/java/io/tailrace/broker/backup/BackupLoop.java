@@ -26,12 +26,12 @@ final class BackupLoop implements BackupDriver.Host {
     private static final long VERIFY_RETRY_MS = 1_000;
     private static final long COMPACTED_SLACK_BYTES = 16 << 20;
 
-    /** Elections and new topics cost a few attempts, so only this many failures in a row are logged. */
-    private static final int QUIET_FAILURES = 7;
+    /** Elections and new topics fail a few attempts, so a warning needs this many failures in a row. */
+    private static final int FAILURES_BEFORE_REPORT = 7;
 
     private final BackupRules rules;
-    private final BackupPorts ports;
-    private final FolderKeeper folders;
+    private final BackupDependencies services;
+    private final FolderCache folders;
     private final BackupNodes nodes;
     private final Deadlines deadlines;
     private final Supplier<BackupState> state;
@@ -61,27 +61,27 @@ final class BackupLoop implements BackupDriver.Host {
 
     BackupLoop(
             BackupRules rules,
-            BackupPorts ports,
-            FolderKeeper folders,
+            BackupDependencies services,
+            FolderCache folders,
             BackupNodes nodes,
             Deadlines deadlines,
             Supplier<BackupState> state,
             Consumer<BackupState> publish) {
         this.rules = rules;
-        this.ports = ports;
+        this.services = services;
         this.folders = folders;
         this.nodes = nodes;
         this.deadlines = deadlines;
         this.state = state;
         this.publish = publish;
         var dependencies = new BackupRun.Dependencies(
-                rules, nodes, ports::logConfig, System::currentTimeMillis, COMPACTED_SLACK_BYTES);
+                rules, nodes, services::logConfig, System::currentTimeMillis, COMPACTED_SLACK_BYTES);
         this.driver = new BackupDriver(this, dependencies, checks, random, publish);
     }
 
     void start() {
-        ports.metadata().onChange(image -> {
-            if (image.controllerId() != ports.nodeId()) {
+        services.metadata().onChange(image -> {
+            if (image.controllerId() != services.nodeId()) {
                 isOutdated = true;
             }
         });
@@ -101,7 +101,7 @@ final class BackupLoop implements BackupDriver.Host {
             isOutdated = false;
             driver.endRun();
         }
-        if (ports.metadata().image().controllerId() == ports.nodeId()) {
+        if (services.metadata().image().controllerId() == services.nodeId()) {
             report(attempt());
         } else {
             driver.endRun();
@@ -109,7 +109,7 @@ final class BackupLoop implements BackupDriver.Host {
         }
         long periodMs = failures == 0
                 ? rules.intervalMs()
-                : Math.min(rules.intervalMs(), FIRST_RETRY_MS << Math.min(failures - 1, QUIET_FAILURES));
+                : Math.min(rules.intervalMs(), FIRST_RETRY_MS << Math.min(failures - 1, FAILURES_BEFORE_REPORT));
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
         rounds.schedule(this::tick, periodMs - tookMs, TimeUnit.MILLISECONDS);
     }
@@ -152,7 +152,7 @@ final class BackupLoop implements BackupDriver.Host {
         if (problem.isEmpty() && now.laggingSinceMs() == 0 && !logged.isEmpty()) {
             LOG.info("the backup makes points again");
             logged = "";
-        } else if (failures >= QUIET_FAILURES && logged.isEmpty() && !rounds.isShutdown()) {
+        } else if (failures >= FAILURES_BEFORE_REPORT && logged.isEmpty() && !rounds.isShutdown()) {
             LOG.warn("the backup to {} makes no points: {}", rules.address(), problem);
             logged = problem;
         } else if (problem.isEmpty() && lags && logged.isEmpty()) {
@@ -163,12 +163,12 @@ final class BackupLoop implements BackupDriver.Host {
 
     @Override
     public BackupSettings settings() {
-        return BackupSettings.of(ports.metadata().image());
+        return BackupSettings.of(services.metadata().image());
     }
 
     @Override
     public void change(Map<String, String> changes) throws IOException {
-        ports.changeSettings(changes, deadlines);
+        services.changeSettings(changes, deadlines);
     }
 
     @Override
@@ -178,7 +178,7 @@ final class BackupLoop implements BackupDriver.Host {
 
     @Override
     public ClusterCut cut(boolean acceptsPartial) throws IOException {
-        return new ClusterCutter(ports.metadata()::image, nodes, random.nextLong(), acceptsPartial).cut();
+        return new ClusterCutter(services.metadata()::image, nodes, random.nextLong(), acceptsPartial).cut();
     }
 
     @Override

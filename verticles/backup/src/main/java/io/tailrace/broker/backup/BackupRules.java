@@ -6,7 +6,7 @@ import io.tailrace.broker.backup.store.StoreAddress;
 /**
  * The operator's settings for a backup.
  *
- * @param timeoutMs of each request to the store
+ * @param timeoutMs the timeout of each request to the store
  * @param partitionWaitMs how long a partition that cannot be copied delays the points of the others
  * @param verifyIntervalMs the time between the starts of two passes that read the backup back
  */
@@ -21,7 +21,7 @@ public record BackupRules(
         long verifyBytesPerSecond) {
 
     /** Returns the maximum time between two points of a backup that keeps up. */
-    long punctualMs() {
+    long maxPointGapMs() {
         return 2 * intervalMs + 1_000;
     }
 

@@ -172,7 +172,7 @@ final class BackupRun {
             (reached == null ? Optional.of(failure.orElse(unfinished(range))) : apply(range, reached, cut))
                     .ifPresent(reason -> obstacles.put(range.partition(), reason));
         }
-        if (catalog().lastPointMs() == 0) { // these partitions have no earlier copy to keep
+        if (catalog().lastPointMs() == 0) { // the first point must include all partitions
             obstacles.putAll(cut.leftOut());
         }
         if (obstacles.isEmpty() || acceptsPartial) {
@@ -289,7 +289,7 @@ final class BackupRun {
         long saved = Math.max(copy == null ? 0 : copy.end(), endsBeforeRestart.getOrDefault(key, 0L));
         if (saved >= logStart
                 || lastCurrentMs(key) <= Catalog.NEVER
-                || timeMs - lastCurrentMs(key) <= dependencies.rules().punctualMs()
+                || timeMs - lastCurrentMs(key) <= dependencies.rules().maxPointGapMs()
                 || key.topic().endsWith("-repartition")) {
             return;
         }
@@ -355,9 +355,9 @@ final class BackupRun {
         }
         long keptMs = settings(key, cut).compaction().deleteRetentionMs();
         if (reached.compactedAt() >= 0 && mayLackTombstones(key, copy, keptMs)) {
-            long punctualMs = dependencies.rules().punctualMs();
-            if (keptMs <= punctualMs) {
-                incidents.add(new Incident(Incident.Kind.COPIED_REPEATEDLY, key.topic(), 0, punctualMs, lastTimeMs));
+            long maxPointGapMs = dependencies.rules().maxPointGapMs();
+            if (keptMs <= maxPointGapMs) {
+                incidents.add(new Incident(Incident.Kind.COPIED_REPEATEDLY, key.topic(), 0, maxPointGapMs, lastTimeMs));
             }
             return true;
         }
@@ -400,7 +400,7 @@ final class BackupRun {
         RangeUploader.Results results = uploader.upload(ranges, cut, timeMs, budgetMs);
         results.reached().forEach((key, reached) -> {
             Rewrite rewrite = requireNonNull(rewrites.remove(key)).continued(reached);
-            if (rewrite.isSpoiledBy(reached)) {
+            if (rewrite.isInvalidatedBy(reached)) {
                 copies.computeIfPresent(key, (same, copy) -> rewrite.abandoned(copy));
             } else if (rewrite.isDone() || (reached.error() == Errors.NONE && rewrite.next() < rewrite.to())) {
                 rewrites.put(key, rewrite);

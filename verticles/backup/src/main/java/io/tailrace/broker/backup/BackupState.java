@@ -8,9 +8,9 @@ import java.util.List;
 /**
  * The state of a cluster's backup, as the controller reports it to all nodes.
  *
- * @param folder in the store; empty until the controller knows it
+ * @param folder the backup's folder in the store; empty until the controller knows it
  * @param lastPointMs the time of the newest point that can be restored; 0 if none is known
- * @param bytes of the records in the newest catalog
+ * @param bytes the size of the records in the newest catalog
  * @param problem why the last attempt made no point, or which partitions lag in it; else empty. It is shown once the newest point is old
  * @param laggingSinceMs the time of the last point with all records, if later ones lack some; else 0
  * @param verifiedMs the objects from before this time have been read back since; 0 if no pass has finished

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What this node knows about the cluster's backup, from the controller's reports. Safe from any thread. */
+/** This node's view of the cluster's backup, built from the controller's reports. Thread-safe. */
 public final class BackupStatus {
 
     /** A point is old after two intervals and this time. */
@@ -39,12 +39,12 @@ public final class BackupStatus {
         state = reported;
     }
 
-    /** @param reported by the name of the topic */
+    /** Replaces the reasons why restores stall, which are keyed by topic name. */
     void restoreProblems(Map<String, String> reported) {
         restoreProblems = reported;
     }
 
-    /** As {@link BackupProtocol} describes them. */
+    /** Returns the rows of the status, which {@link BackupProtocol} defines. */
     public Map<String, String> rows(long nowMs) {
         BackupState known = state;
         ClusterImage image = metadata.image();
@@ -91,7 +91,7 @@ public final class BackupStatus {
     private List<String> problems(BackupState known, ClusterImage image, long nowMs) {
         Set<String> problems = new LinkedHashSet<>(known.faults());
         if (known.lastPointMs() == 0 || (nowMs - known.lastWholeMs() - GRACE_MS) / 2 > rules.intervalMs()) {
-            problems.add(known.problem().isEmpty() ? silence(image) : known.problem());
+            problems.add(known.problem().isEmpty() ? describeMissingReport(image) : known.problem());
         }
         incidents(known, image)
                 .filter(Incident::isProblem)
@@ -106,7 +106,7 @@ public final class BackupStatus {
                 .filter(it -> it.timeMs() > settings.time(BackupSettings.CLEARED));
     }
 
-    private static String silence(ClusterImage image) {
+    private static String describeMissingReport(ClusterImage image) {
         return image.controllerId() < 0
                 ? "the cluster has no controller"
                 : "the controller, node " + image.controllerId() + ", waits for the store or has no backup.to";

@@ -41,14 +41,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The backup on one node: answers the controller's {@link BackupCall}s, and has a {@link BackupLoop} for when it is the controller itself. */
+/** The backup on one node: handles the controller's {@link BackupCall}s, and runs a {@link BackupLoop} while it is the controller. */
 public final class BackupVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupVerticle.class);
 
     private static final String CODEC = "tailrace.backup";
-    private static final long IMAGE_PAUSE_MS = 5;
-    private static final int IMAGE_TRIES = 200;
+    private static final long IMAGE_POLL_MS = 5;
+    private static final int MAX_IMAGE_POLLS = 200;
     private static final int PARTITIONS_PER_MESSAGE = 1_000;
 
     private static final long POLL_MS = 5_000;
@@ -57,7 +57,7 @@ public final class BackupVerticle extends VerticleBase {
     private record PendingRestore(String token, CompletableFuture<String> report, AtomicLong polledNs) {}
 
     private final BackupRules rules;
-    private final BackupPorts ports;
+    private final BackupDependencies services;
     private final Deadlines deadlines = new Deadlines();
     private final SecureRandom random = new SecureRandom();
     private final ShardLogs logs;
@@ -66,20 +66,20 @@ public final class BackupVerticle extends VerticleBase {
 
     private final AtomicBoolean uploading = new AtomicBoolean();
     private final AtomicBoolean filling = new AtomicBoolean();
-    private final AtomicBoolean choosing = new AtomicBoolean();
+    private final AtomicBoolean preparingRestore = new AtomicBoolean();
     private final AtomicBoolean changing = new AtomicBoolean();
     private final BackupStatus status;
     private volatile boolean stopped;
-    private volatile @Nullable FolderKeeper folders;
+    private volatile @Nullable FolderCache folders;
     private volatile @Nullable NodeChannel<BackupCall, BackupCall> channel;
     private @Nullable PendingRestore pending;
-    private Runnable closing = () -> {};
+    private Runnable onStop = () -> {};
 
-    public BackupVerticle(BackupRules rules, BackupPorts ports) {
+    public BackupVerticle(BackupRules rules, BackupDependencies services) {
         this.rules = rules;
-        this.ports = ports;
-        this.logs = new ShardLogs(ports.bus());
-        this.status = new BackupStatus(rules, ports.metadata());
+        this.services = services;
+        this.logs = new ShardLogs(services.bus());
+        this.status = new BackupStatus(rules, services.metadata());
     }
 
     public BackupStatus status() {
@@ -110,8 +110,8 @@ public final class BackupVerticle extends VerticleBase {
     private Future<Boolean> change(Map<String, String> changes, boolean dryRun) {
         return dryRun
                 ? Future.succeededFuture(false)
-                : alone(changing, () -> {
-                    ports.changeSettings(changes, deadlines);
+                : runExclusively(changing, () -> {
+                    services.changeSettings(changes, deadlines);
                     return true;
                 });
     }
@@ -123,8 +123,8 @@ public final class BackupVerticle extends VerticleBase {
         if (restore == null || token.isEmpty() || !restore.token().equals(token)) {
             AtomicLong polledNs = new AtomicLong(System.nanoTime());
             BooleanSupplier isAwaited = () -> !stopped && System.nanoTime() - polledNs.get() < ABANDONED_NS;
-            Future<String> report =
-                    alone(choosing, () -> new TopicRestore(ports, folders(), this::ask, deadlines, isAwaited)
+            Future<String> report = runExclusively(
+                    preparingRestore, () -> new TopicRestore(services, folders(), this::ask, deadlines, isAwaited)
                             .begin(topic, arguments, dryRun));
             if (token.isEmpty() || report.failed()) {
                 return report;
@@ -144,28 +144,28 @@ public final class BackupVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        channel = NodeChannel.withCodec(vertx, ports.metadata(), Addresses::backup, BackupCall.class, CODEC);
-        return vertx.executeBlocking(() -> rules.address().open(vertx, rules.timeoutMs(), ports.spool()))
+        channel = NodeChannel.withCodec(vertx, services.metadata(), Addresses::backup, BackupCall.class, CODEC);
+        return vertx.executeBlocking(() -> rules.address().open(vertx, rules.timeoutMs(), services.spool()))
                 .compose(this::start);
     }
 
     private Future<?> start(ObjectStore store) {
-        folders = new FolderKeeper(store, rules.secret());
+        folders = new FolderCache(store, rules.secret());
         RestoreLoop restores = new RestoreLoop(
-                ports,
-                new TopicFilling(ports, folders(), deadlines),
+                services,
+                new TopicFilling(services, folders(), deadlines),
                 this::ask,
                 problems -> publish(new BackupCall.RestoreProblems(problems)));
-        BackupLoop loop = new BackupLoop(rules, ports, folders(), this::ask, deadlines, status::state, state -> {
+        BackupLoop loop = new BackupLoop(rules, services, folders(), this::ask, deadlines, status::state, state -> {
             status.state(state);
             publish(new BackupCall.CurrentState(state));
         });
-        closing = () -> {
+        onStop = () -> {
             loop.stop();
             store.close();
         };
         return requireNonNull(channel)
-                .serve(ports.nodeId(), call -> answer(call)
+                .serve(services.nodeId(), call -> handle(call)
                         .otherwise(failure -> new Declined(Deadlines.reason(failure))))
                 .completion()
                 .onSuccess(listening -> {
@@ -174,65 +174,66 @@ public final class BackupVerticle extends VerticleBase {
                 });
     }
 
-    private FolderKeeper folders() {
+    private FolderCache folders() {
         return requireNonNull(folders);
     }
 
     @Override
     public Future<?> stop() {
         stopped = true;
-        closing.run();
+        onStop.run();
         deadlines.close();
         workers.shutdown();
         return Future.succeededFuture();
     }
 
-    private Future<BackupCall> answer(BackupCall call) {
+    private Future<BackupCall> handle(BackupCall call) {
         return switch (call) {
             case BackupCall.AwaitCoordinators it ->
-                awaitImage(it.imageVersion(), IMAGE_TRIES).compose(known -> askCoordinators());
+                awaitImage(it.imageVersion(), MAX_IMAGE_POLLS).compose(known -> askCoordinators());
             case BackupCall.HoldMarkers it ->
-                ports.markers()
+                services.markers()
                         .hold(it.hold(), it.skipsStuck())
                         .map(stuck ->
                                 stuck.isEmpty() ? new Confirmed() : new BackupCall.StuckMarkers(List.copyOf(stuck)));
             case BackupCall.ReleaseMarkers it ->
                 Future.succeededFuture(
-                        ports.markers().release(it.hold())
+                        services.markers().release(it.hold())
                                 ? new Confirmed()
                                 : new Declined("finding the ends of all partitions took too long"));
             case BackupCall.FindOffsets it ->
-                awaitImage(it.imageVersion(), IMAGE_TRIES)
+                awaitImage(it.imageVersion(), MAX_IMAGE_POLLS)
                         .compose(known -> findOffsets(it.parts(), it.skipsUnavailable()));
             case BackupCall.UploadRanges it -> upload(it);
             case BackupCall.FillPartitions it ->
-                alone(filling, () -> new TopicFilling(ports, folders(), deadlines).fill(it));
+                runExclusively(filling, () -> new TopicFilling(services, folders(), deadlines).fill(it));
             case BackupCall.RestoreProblems it -> {
                 status.restoreProblems(it.problems());
                 yield Future.succeededFuture(new Confirmed());
             }
             case BackupCall.CurrentState it -> {
-                if (ports.metadata().image().controllerId() != ports.nodeId()) { // its own state is newer
+                if (services.metadata().image().controllerId()
+                        != services.nodeId()) { // the controller's own state is newer
                     status.state(it.state());
                 }
                 yield Future.succeededFuture(new Confirmed());
             }
-            default -> Future.failedFuture("a response came in place of a call");
+            default -> Future.failedFuture("received a response instead of a request");
         };
     }
 
     private Future<?> awaitImage(long version, int triesLeft) {
-        if (ports.metadata().image().version() >= version) {
+        if (services.metadata().image().version() >= version) {
             return Future.succeededFuture();
         }
         return triesLeft == 0
                 ? Future.failedFuture("its metadata is behind")
-                : vertx.timer(IMAGE_PAUSE_MS).compose(later -> awaitImage(version, triesLeft - 1));
+                : vertx.timer(IMAGE_POLL_MS).compose(later -> awaitImage(version, triesLeft - 1));
     }
 
-    /** A coordinator that answers has begun the markers that its predecessor left unfinished. */
+    /** A coordinator responds only after it has started writing the markers that its predecessor left unfinished. */
     private Future<BackupCall> askCoordinators() {
-        return new TransactionCoordinators(ports.nodeId(), ports.bus(), ports.metadata(), ports.apis())
+        return new TransactionCoordinators(services.nodeId(), services.bus(), services.metadata(), services.apis())
                 .askAll(new TransactionRequest.Describe(""))
                 .map(replies -> replies.stream().allMatch(TransactionReply.Answered.class::isInstance)
                         ? new Confirmed()
@@ -241,15 +242,15 @@ public final class BackupVerticle extends VerticleBase {
 
     private Future<BackupCall> findOffsets(List<ListOffsets.Part> parts, boolean skipsUnavailable) {
         ListOffsets.Result[] results = new ListOffsets.Result[parts.size()];
-        ShardSplit<ListOffsets.Part, Integer> split = new ShardSplit<>(ports.bus(), PARTITIONS_PER_MESSAGE);
+        ShardSplit<ListOffsets.Part, Integer> split = new ShardSplit<>(services.bus(), PARTITIONS_PER_MESSAGE);
         for (int i = 0; i < results.length; i++) {
             split.add(parts.get(i).partition(), parts.get(i), i);
         }
         return split.ask(
                         some -> new ListOffsets(Isolation.READ_UNCOMMITTED, some),
                         ListOffsets.Reply::results,
-                        (place, result) -> results[place] = result,
-                        (place, error) -> results[place] = ListOffsets.Result.refused(error))
+                        (index, result) -> results[index] = result,
+                        (index, error) -> results[index] = ListOffsets.Result.refused(error))
                 .map(all -> found(parts, List.of(results), skipsUnavailable));
     }
 
@@ -260,7 +261,7 @@ public final class BackupVerticle extends VerticleBase {
                         + results.get(i).error());
             }
         }
-        return ports.inTouch().getAsBoolean()
+        return services.hasControllerContact().getAsBoolean()
                 ? new BackupCall.FoundOffsets(results.stream()
                         .map(it -> it.error() == Errors.NONE ? it.offset() : -1)
                         .toList())
@@ -270,17 +271,17 @@ public final class BackupVerticle extends VerticleBase {
     private Future<BackupCall> upload(BackupCall.UploadRanges request) {
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.budgetMs());
         BooleanSupplier hasTime = () -> !stopped && System.nanoTime() - endNs < 0;
-        return alone(uploading, () -> {
+        return runExclusively(uploading, () -> {
             BackupFolder folder = folders().named(request.folder());
-            if (BackupSettings.of(ports.metadata().image()).hasUsed(folder)) {
+            if (BackupSettings.of(services.metadata().image()).hasUsed(folder)) {
                 folder.store().requireFolder(folder.name());
             }
             return new ExtentCopier(folder, logs, random, hasTime, ExtentCopier.OBJECT_BYTES).copy(request);
         });
     }
 
-    /** Runs work that blocks on a worker, unless work of its kind is under way. Completes on the calling context. */
-    private <T> Future<T> alone(AtomicBoolean busy, Callable<T> work) {
+    /** Runs blocking work on a worker thread, or fails if work of the same kind is running. Completes on the calling context. */
+    private <T> Future<T> runExclusively(AtomicBoolean busy, Callable<T> work) {
         if (stopped || !busy.compareAndSet(false, true)) {
             return Future.failedFuture("the node is busy with an earlier request");
         }
@@ -301,15 +302,15 @@ public final class BackupVerticle extends VerticleBase {
         return Future.fromCompletionStage(result, vertx.getOrCreateContext());
     }
 
-    /** Sends a report to all nodes. The next one makes up for a loss. */
+    /** Sends a report to all nodes. A lost report is not retried, because the next one replaces it. */
     private void publish(BackupCall report) {
-        context.runOnContext(now -> ports.metadata().image().brokers().values().stream()
+        context.runOnContext(now -> services.metadata().image().brokers().values().stream()
                 .filter(node -> !node.fenced())
                 .forEach(node -> send(node.id(), report, rules.timeoutMs())
                         .onFailure(lost -> LOG.debug("node {} did not get the state of the backup", node.id(), lost))));
     }
 
-    /** As {@link BackupNodes#ask}. */
+    /** Implements {@link BackupNodes#ask}. */
     private Map<Integer, BackupCall> ask(Map<Integer, ? extends BackupCall> calls, long timeoutMs) {
         Map<Integer, Promise<BackupCall>> pending = new TreeMap<>();
         calls.forEach((node, call) -> {
@@ -322,10 +323,11 @@ public final class BackupVerticle extends VerticleBase {
             try {
                 responses.put(node, deadlines.await(response.future().toCompletionStage(), timeoutMs, "the call"));
             } catch (IOException failed) {
-                boolean isDeaf =
+                boolean hasNoHandler =
                         failed.getCause() instanceof ReplyException it && it.failureType() == ReplyFailure.NO_HANDLERS;
                 responses.put(
-                        node, new Declined(isDeaf ? "it is starting, or has no backup.to" : Deadlines.reason(failed)));
+                        node,
+                        new Declined(hasNoHandler ? "it is starting, or has no backup.to" : Deadlines.reason(failed)));
             }
         });
         return responses;
@@ -333,7 +335,7 @@ public final class BackupVerticle extends VerticleBase {
 
     private Future<BackupCall> send(int node, BackupCall call, long timeoutMs) {
         if (stopped) {
-            return Future.failedFuture("this node stops");
+            return Future.failedFuture("this node is stopping");
         }
         return requireNonNull(channel).ask(node, call, timeoutMs);
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * A state that the cluster could have been in: each transaction has all of its markers or none, and each committed offset has its records.
  *
- * @param bounds of the partitions that the cut includes
+ * @param bounds the offsets of the partitions that the cut includes
  * @param leftOut the other partitions, each with the reason
  * @param isPartial true if the partitions that are left out may split transactions, or hold offsets or schemas
  */

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Finds a {@link ClusterCut} while clients go on. The order of the steps makes it consistent:
+ * Finds a {@link ClusterCut} while clients keep running. The order of the steps makes it consistent:
  *
  * <ol>
  *   <li>Log starts. Records that an application deletes after a commit are in the cut, unless the commit is.
@@ -31,7 +31,7 @@ import org.apache.kafka.common.internals.Topic;
  *   <li>Ends of the topics with the positions of groups.
  *   <li>Ends of all other topics. They are read later, so no position lies beyond them.
  *   <li>The end of the registry's topic, so that each record has its schema.
- *   <li>The markers are released. The cut counts if no leader has changed.
+ *   <li>The markers are released. The cut is valid if no leader has changed.
  * </ol>
  *
  * <p>{@code __transaction_state} is left out: a restore aborts what is open, and producers get new ids.
@@ -67,7 +67,7 @@ final class ClusterCutter {
         this.acceptsPartial = acceptsPartial;
     }
 
-    /** @throws IOException with the reason, if there is no cut now */
+    /** @throws IOException if no cut is possible now; the message has the reason */
     ClusterCut cut() throws IOException {
         ClusterImage first = images.get();
         Map<PartitionKey, Long> starts = offsets(first, led(first, TRANSACTIONS.negate()), LOG_START);
@@ -167,7 +167,7 @@ final class ClusterCutter {
     private Map<Integer, BackupCall> call(
             Map<PartitionKey, PartitionImage> partitions, Map<Integer, ? extends BackupCall> calls) throws IOException {
         if (!acceptsPartial) {
-            return nodes.demand(calls, TIMEOUT_MS);
+            return nodes.askOrThrow(calls, TIMEOUT_MS);
         }
         Map<Integer, BackupCall> responses = nodes.ask(calls, TIMEOUT_MS);
         partitions.forEach((key, it) -> {

@@ -25,17 +25,17 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out one {@link UploadRanges}: reads batches from the logs of this node, checks them, and packs them into data objects. It reports
- * only extents in finished objects, and remembers nothing afterwards.
+ * Executes one {@link UploadRanges}: reads batches from the logs of this node, checks them, and packs them into data objects. It reports
+ * only extents in finished objects, and keeps no state between requests.
  */
 final class ExtentCopier {
 
-    /** An object ends with the read that passes this size, so it has 128 MiB at most unless a batch is large. */
+    /** An object is finished after the read that exceeds this size, so it has at most 128 MiB unless a batch is large. */
     static final int OBJECT_BYTES = 126 << 20;
 
     private static final int READ_BYTES = 1 << 20;
 
-    /** Takes the place of a checksum if compaction has removed the end of the range. */
+    /** Takes the index of a checksum if compaction has removed the end of the range. */
     private static final long NO_BATCH = 1;
 
     private final BackupFolder folder;
@@ -78,7 +78,7 @@ final class ExtentCopier {
         }
     }
 
-    /** Returns whether there is time for the next range. */
+    /** Uploads one range. Returns true if there is time for the next one. */
     private boolean copy(Wanted range, long timeMs) throws IOException {
         if (open != null && !open.lifetime().equals(range.lifetime())) {
             finishObject();
@@ -89,18 +89,18 @@ final class ExtentCopier {
             results.add(reached.withError(mismatch));
             return hasTime.getAsBoolean();
         }
-        int place = results.size();
+        int index = results.size();
         results.add(reached);
-        boolean goesOn;
+        boolean hasTimeLeft;
         do {
             reached = copyNext(range, reached, timeMs);
-            results.set(place, reached);
+            results.set(index, reached);
             if (open != null && open.upload().position() >= objectBytes) {
                 finishObject();
             }
-            goesOn = hasTime.getAsBoolean();
-        } while (goesOn && reached.error() == Errors.NONE && end(range, reached) < range.to());
-        return goesOn;
+            hasTimeLeft = hasTime.getAsBoolean();
+        } while (hasTimeLeft && reached.error() == Errors.NONE && end(range, reached) < range.to());
+        return hasTimeLeft;
     }
 
     /**

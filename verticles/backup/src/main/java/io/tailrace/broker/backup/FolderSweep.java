@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Deletes the points that {@link PointRetention} gives up, and then the objects that no remaining point needs. It compares the store with the
+ * Deletes the points that {@link PointRetention} does not keep, and then the objects that no remaining point needs. It compares the store with the
  * catalogs, so it also finds what failed requests have left behind. May run beside a {@link BackupRun}.
  *
  * <p>Within a run, an old object that has left the catalog never returns. So the oldest readable catalog of each run lists all old objects that are needed.
@@ -28,7 +28,7 @@ final class FolderSweep {
 
     private static final Pattern TIME = Pattern.compile("([0-9a-f]{12})-.*");
 
-    /** The rest is left to the next sweep. */
+    /** Limits one sweep; the next one deletes the rest. */
     private static final int MAX_DELETIONS = 100_000;
 
     private final BackupFolder folder;
@@ -88,7 +88,7 @@ final class FolderSweep {
                 .map(RestorePoint::catalog);
     }
 
-    /** Deletes the objects from before a time that are not needed. Files with names of another form are not ours, and stay. */
+    /** Deletes the objects from before a time that are not needed. Files whose names have another form belong to someone else, and are kept. */
     private void delete(String kind, long beforeMs, Predicate<String> isNeeded) throws IOException {
         List<String> garbage = new ArrayList<>();
         folder.list(kind, leaf -> {

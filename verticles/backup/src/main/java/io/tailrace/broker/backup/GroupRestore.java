@@ -44,15 +44,15 @@ final class GroupRestore {
         Stream<Short> sendTo(int coordinator) throws IOException;
     }
 
-    private final BackupPorts ports;
+    private final BackupDependencies services;
     private final Deadlines deadlines;
     private final List<String> rejected = new ArrayList<>();
     private Map<String, Map<Integer, OffsetCommitValue>> consumers = Map.of();
     private Map<String, Map<Integer, Long>> shares = Map.of();
     private int retries;
 
-    GroupRestore(BackupPorts ports, Deadlines deadlines) {
-        this.ports = ports;
+    GroupRestore(BackupDependencies services, Deadlines deadlines) {
+        this.services = services;
         this.deadlines = deadlines;
     }
 
@@ -98,7 +98,7 @@ final class GroupRestore {
 
     private Errors send(String group, Commit commit) throws IOException {
         var found = (FindCoordinatorResponseData)
-                ask(ports.nodeId(), FIND_VERSION, new FindCoordinatorRequestData().setKey(group));
+                ask(services.nodeId(), FIND_VERSION, new FindCoordinatorRequestData().setKey(group));
         if (found.errorCode() != Errors.NONE.code()) {
             return Errors.forCode(found.errorCode());
         }
@@ -142,6 +142,6 @@ final class GroupRestore {
 
     private ApiMessage ask(int node, short version, ApiMessage request) throws IOException {
         return deadlines.await(
-                ports.apis().ask(node, version, request).toCompletionStage(), TIMEOUT_MS, "node " + node);
+                services.apis().ask(node, version, request).toCompletionStage(), TIMEOUT_MS, "node " + node);
     }
 }

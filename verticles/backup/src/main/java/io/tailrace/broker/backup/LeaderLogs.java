@@ -6,12 +6,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The logs that a node leads, for a thread that may block. */
+/** Blocking reads of the logs that a node leads. */
 interface LeaderLogs {
 
     /**
      * @param error OFFSET_OUT_OF_RANGE also if the log has diverged from the reader's
-     * @param batches whole ones, also beyond the high watermark; valid until the next read
+     * @param batches whole batches, including those beyond the high watermark; valid until the next read
      */
     record Fetched(Errors error, ByteBuffer batches, long highWatermark) {}
 

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Decides which catalogs stay: all points of the last hour, one a minute for a day, then one an hour, and the last before each deletion of a
- * topic. The newest point before the retention's beginning stays too, so every moment since then has a point, and the newest never goes.
+ * topic. The newest point before the retention's beginning stays too, so every moment since then has a point, and the newest point is never deleted.
  */
 final class PointRetention {
 
@@ -18,7 +18,7 @@ final class PointRetention {
 
     private PointRetention() {}
 
-    /** Both lists have the oldest first. */
+    /** Returns the catalogs to keep. Both lists are sorted oldest first. */
     static List<PointName> kept(List<PointName> all, long nowMs, long retentionMs) {
         List<PointName> kept = new ArrayList<>();
         PointName laterPoint = null;

@@ -12,7 +12,7 @@ import java.io.IOException;
 /** Writes the catalogs of one run, each as the changes since a base. A new base follows when the changes have cost as much as one. */
 final class PointWriter {
 
-    /** The store has lost what this run wrote, so the run cannot go on. */
+    /** The store has lost a catalog of this run, so the run cannot continue. */
     static final class FolderLostException extends IOException {
 
         private static final long serialVersionUID = 1L;

@@ -13,14 +13,14 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Completes the topics that are being restored, while this node is the controller. Its thread exists only while there are some. */
+/** Completes the topics that are being restored, while this node is the controller. Its thread runs only while such topics exist. */
 final class RestoreLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(RestoreLoop.class);
 
     private static final long RETRY_MS = 1_000;
 
-    private final BackupPorts ports;
+    private final BackupDependencies services;
     private final TopicFilling filling;
     private final BackupNodes nodes;
     private final Consumer<Map<String, String>> publish;
@@ -30,26 +30,30 @@ final class RestoreLoop {
 
     private ClusterImage seen = ClusterImage.empty("");
 
-    /** @param publish takes the problems of the topics, by name */
-    RestoreLoop(BackupPorts ports, TopicFilling filling, BackupNodes nodes, Consumer<Map<String, String>> publish) {
-        this.ports = ports;
+    /** @param publish receives the problems, keyed by topic name */
+    RestoreLoop(
+            BackupDependencies services,
+            TopicFilling filling,
+            BackupNodes nodes,
+            Consumer<Map<String, String>> publish) {
+        this.services = services;
         this.filling = filling;
         this.nodes = nodes;
         this.publish = publish;
     }
 
     void start() {
-        ports.metadata().onChange(this::look);
+        services.metadata().onChange(this::onImage);
         wake();
     }
 
-    private synchronized void look(ClusterImage image) {
+    private synchronized void onImage(ClusterImage image) {
         boolean isNew = image.controllerId() != seen.controllerId()
                 || image.topicsSince(seen).stream()
                         .anyMatch(it ->
                                 it.now() != null && TopicSource.of(it.now()).isPresent());
         seen = image;
-        if (isNew && image.controllerId() == ports.nodeId()) {
+        if (isNew && image.controllerId() == services.nodeId()) {
             wake();
         }
     }
@@ -61,8 +65,8 @@ final class RestoreLoop {
     }
 
     private List<TopicImage> waiting() {
-        ClusterImage image = ports.metadata().image();
-        return image.controllerId() != ports.nodeId()
+        ClusterImage image = services.metadata().image();
+        return image.controllerId() != services.nodeId()
                 ? List.of()
                 : image.topics().values().stream()
                         .filter(topic -> TopicSource.of(topic).isPresent())
@@ -80,13 +84,14 @@ final class RestoreLoop {
             Map<String, String> before = Map.of();
             for (List<TopicImage> topics = waiting(); !topics.isEmpty(); topics = waiting()) {
                 Map<String, String> problems = complete(topics);
-                // A first failure is usual, while the leaders learn of the topic.
+                // The first attempt often fails because the leaders do not know the topic yet, so only a repeated
+                // problem is reported.
                 publish.accept(problems.equals(before) ? problems : Map.of());
                 before = problems;
                 filling.deadlines().pause(problems.isEmpty() ? 0 : RETRY_MS);
             }
         } catch (IOException stopped) {
-            LOG.debug("the restore of topics goes on after the next start", stopped);
+            LOG.debug("the restore of topics continues after the next start", stopped);
         }
     }
 

@@ -13,29 +13,30 @@ import java.util.stream.Stream;
 /**
  * A range of a partition that is in the store already, and is uploaded again between points.
  *
- * <p>Each point adds a small extent to a partition with little traffic, so 16 small ones of a level become one of the next. A compacted log is
+ * <p>Each point adds a small extent to a partition with little traffic, so 16 small extents of one level are merged into one of the next
+ * level. A compacted log is
  * uploaded again when its copy has doubled, so that the copy does not grow for ever. A rewrite also replaces damaged objects.
  *
- * @param level of the new extents; {@link Extent#FINAL} if the range is all of the log
+ * @param level the level of the new extents; {@link Extent#FINAL} if the range is all of the log
  * @param begunMs no object of the rewrite is older
- * @param uploaded so far
+ * @param uploaded the extents that are uploaded so far
  */
 record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploaded) {
 
-    private static final int MERGED_AT_ONCE = 16;
-    private static final int EXTENTS_SEARCHED = 8 * MERGED_AT_ONCE;
+    private static final int MERGE_FACTOR = 16;
+    private static final int EXTENTS_SEARCHED = 8 * MERGE_FACTOR;
     private static final long SMALL_BYTES = 16 << 20;
 
-    /** @param slackBytes how much a compacted log's copy may grow in any case */
+    /** @param slackBytes the growth of a compacted log's copy that never causes a rewrite */
     static Optional<Rewrite> due(PartitionCopy copy, boolean isCompacted, long slackBytes, long nowMs) {
         if (isCompacted && copy.bytes() > 2 * copy.wholeBytes() + slackBytes) {
             return Optional.of(new Rewrite(copy.start(), copy.end(), Extent.FINAL, nowMs, List.of()));
         }
         List<Extent> extents = copy.extents();
         for (int first = Math.max(0, extents.size() - EXTENTS_SEARCHED);
-                first + MERGED_AT_ONCE <= extents.size();
+                first + MERGE_FACTOR <= extents.size();
                 first++) {
-            List<Extent> some = extents.subList(first, first + MERGED_AT_ONCE);
+            List<Extent> some = extents.subList(first, first + MERGE_FACTOR);
             int level = some.getFirst().level();
             if (level != Extent.FINAL
                     && some.stream().allMatch(it -> it.level() == level)
@@ -81,10 +82,11 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
     }
 
     /**
-     * Whether the result must be discarded. A part of a log that was compacted meanwhile may lack the tombstones and markers for the records in
+     * Returns true if the result must be discarded. A part of a log that was compacted meanwhile may lack the tombstones and markers for
+     * the records in
      * the extents before it.
      */
-    boolean isSpoiledBy(Reached reached) {
+    boolean isInvalidatedBy(Reached reached) {
         return level != Extent.FINAL && reached.compactedAt() >= 0;
     }
 
@@ -94,13 +96,13 @@ record Rewrite(long from, long to, int level, long begunMs, List<Extent> uploade
                 from, to, level, begunMs, Stream.concat(uploaded.stream(), more).toList());
     }
 
-    /** The copy after this rewrite has reached its end. */
+    /** Returns the copy with the extents of this finished rewrite. */
     PartitionCopy finished(PartitionCopy copy) {
         PartitionCopy changed = copy.replacing(uploaded);
         return level == Extent.FINAL ? changed.renewed() : changed;
     }
 
-    /** The copy, with the range excluded from further merges. */
+    /** Returns the copy with this range excluded from further merges. */
     PartitionCopy abandoned(PartitionCopy copy) {
         return copy.replacing(copy.extents().stream()
                 .filter(it -> it.to() > from && it.to() <= to)

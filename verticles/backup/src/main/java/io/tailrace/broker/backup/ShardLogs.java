@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Reads the logs of this node through their shards. One thread, which must not be interrupted: that would close the log's file. */
+/** Reads the logs of this node through their shards. Only one thread may use it. An interrupt of that thread would close the log's file. */
 final class ShardLogs implements LeaderLogs {
 
     private final Bus bus;
@@ -26,7 +26,7 @@ final class ShardLogs implements LeaderLogs {
 
     @Override
     public Fetched read(Read.Part part) throws IOException {
-        // To the log's end, so that the read does not count as a client's traffic.
+        // LOG_END keeps the read from being counted as client traffic.
         Read read = new Read(
                 Isolation.LOG_END, 0, new ReadGate(0), new ByteBudget(Math.max(0, part.maxBytes())), List.of(part));
         Read.Result result;

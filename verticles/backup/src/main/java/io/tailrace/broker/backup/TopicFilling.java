@@ -35,20 +35,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the records of restored topics from the store into their logs. The controller's node asks the leaders until all partitions are
+ * Copies the records of restored topics from the store into their logs. The controller's node asks the leaders until all partitions are
  * complete, and then opens the topic for producers. Each step can be repeated. Blocks.
  */
-record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines) {
+record TopicFilling(BackupDependencies services, FolderCache folders, Deadlines deadlines) {
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicFilling.class);
 
-    /** A leader responds when it is done, or is fenced. */
+    /** The call ends when the leader has finished or is fenced, so it needs no real timeout. */
     private static final long FILL_TIMEOUT_MS = TimeUnit.DAYS.toMillis(1);
 
     private static final long APPEND_TIMEOUT_MS = 30_000;
     private static final short ACKS_ALL = -1;
 
-    /** On the controller's node: finishes the restore of a topic, or fails. */
+    /** Finishes the restore of a topic, or throws. Runs on the controller's node. */
     void complete(TopicImage topic, BackupNodes nodes) throws IOException {
         Map<Integer, FillPartitions> calls = new TreeMap<>();
         for (PartitionImage partition : topic.partitions()) {
@@ -60,12 +60,12 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
                     .add(partition.index());
         }
         raiseEpochs(topic);
-        int lastEpoch = nodes.demand(calls, FILL_TIMEOUT_MS).values().stream()
+        int lastEpoch = nodes.askOrThrow(calls, FILL_TIMEOUT_MS).values().stream()
                 .mapToInt(response -> ((BackupCall.Filled) response).lastEpoch())
                 .max()
                 .orElse(0);
         var done = new MirrorChange.SwitchedTopic(topic.id(), 0, lastEpoch);
-        ports.submit(new ControllerRequest.ChangeMirror(new MirrorChange.Switch(List.of(done))), deadlines);
+        services.submit(new ControllerRequest.ChangeMirror(new MirrorChange.Switch(List.of(done))), deadlines);
     }
 
     /** Followers reject batches of a higher epoch than their partition's. */
@@ -82,13 +82,13 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
                 .map(it -> new ControllerRequest.EpochFloor(topic.id(), it.index(), it.leaderEpoch()))
                 .toList();
         if (!floors.isEmpty()) {
-            ports.submit(new ControllerRequest.RaiseEpochs(floors, -1), deadlines);
+            services.submit(new ControllerRequest.RaiseEpochs(floors, -1), deadlines);
         }
     }
 
-    /** On a leader: appends what its logs lack. */
+    /** Appends the records that this node's logs lack. Runs on a leader. */
     BackupCall fill(FillPartitions request) throws IOException {
-        Optional<TopicImage> topic = ports.metadata().image().topic(request.topicId());
+        Optional<TopicImage> topic = services.metadata().image().topic(request.topicId());
         TopicSource source =
                 topic.flatMap(TopicSource::of).orElseThrow(() -> new IOException("it does not know the topic yet"));
         BackupFolder folder = folders.any(source.folder());
@@ -140,7 +140,7 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
         }
     }
 
-    /** Moves the start of the log up, and returns its end. */
+    /** Advances the log start offset, and returns the log end offset. */
     private long align(PartitionKey partition, int leaderEpoch, long start) throws IOException {
         AlignMirrored.Result result = ask(
                         partition,
@@ -161,7 +161,7 @@ record TopicFilling(BackupPorts ports, FolderKeeper folders, Deadlines deadlines
     }
 
     private <R> R ask(PartitionKey partition, LogRequest<R> request) throws IOException {
-        Future<R> reply = ports.bus().ask(ports.bus().shardOf(partition), request);
+        Future<R> reply = services.bus().ask(services.bus().shardOf(partition), request);
         return deadlines.await(reply.toCompletionStage(), 2 * APPEND_TIMEOUT_MS, "the log");
     }
 

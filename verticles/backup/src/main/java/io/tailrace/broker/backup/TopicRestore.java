@@ -37,10 +37,14 @@ import org.apache.kafka.common.internals.Topic;
  * Begins the restore of one topic: finds its point, checks it, creates the topic, and commits the offsets of its groups. {@link TopicFilling}
  * writes the records. Blocks.
  *
- * @param isAwaited returns false once the command has gone away
+ * @param isAwaited returns false once the command has stopped polling
  */
 record TopicRestore(
-        BackupPorts ports, FolderKeeper folders, BackupNodes nodes, Deadlines deadlines, BooleanSupplier isAwaited) {
+        BackupDependencies services,
+        FolderCache folders,
+        BackupNodes nodes,
+        Deadlines deadlines,
+        BooleanSupplier isAwaited) {
 
     private static final long TIMEOUT_MS = 10_000;
 
@@ -55,7 +59,7 @@ record TopicRestore(
 
     /** Returns the report. */
     String begin(String topic, Map<String, String> arguments, boolean dryRun) throws IOException {
-        ClusterImage live = ports.metadata().image();
+        ClusterImage live = services.metadata().image();
         String name = arguments.getOrDefault(BackupProtocol.AS, topic);
         if (Topic.isInternal(topic) || Topic.isInternal(name)) {
             throw new IOException("the topics of coordinators are restored only with the whole cluster");
@@ -74,7 +78,7 @@ record TopicRestore(
         submit(new ControllerRequest.CreateTopics(List.of(wanted), true));
 
         Findings findings = new Findings(point);
-        GroupRestore groups = new GroupRestore(ports, deadlines);
+        GroupRestore groups = new GroupRestore(services, deadlines);
         if (name.equals(topic)) {
             groups.read(point, old, findings);
         }
@@ -89,7 +93,7 @@ record TopicRestore(
                     "the point " + point.time() + " is damaged. Restore all that is readable with --partial,"
                             + " or choose another point with --at\n" + String.join("\n", limited(missing)));
         }
-        if (findings.exceeds(old, ports.logConfig(settings).retention(), System.currentTimeMillis())) {
+        if (findings.exceeds(old, services.logConfig(settings).retention(), System.currentTimeMillis())) {
             warnings.add("Retention will delete records of " + name + " at once. To keep them, restore the topic with"
                     + " --no-retention, or with a larger --config retention.ms=N or retention.bytes=N.");
         }
@@ -163,7 +167,7 @@ record TopicRestore(
                         findings.recording(it.getKey()),
                         findings.watching(it.getKey(), batches -> {
                             if (!isAwaited.getAsBoolean()) {
-                                throw new IOException("the command has gone away");
+                                throw new IOException("the command has disconnected");
                             }
                         }));
             } else if (sampled++ < SAMPLED_PARTITIONS) {
@@ -189,7 +193,8 @@ record TopicRestore(
                 .filter(node -> !node.fenced())
                 .forEach(node -> running.put(node.id(), new BackupCall.FindOffsets(0, List.of(), false)));
         if (running.size() < live.brokers().size()) {
-            nodes.demand(running, TIMEOUT_MS); // a node that is down gets no replica, and its release may be unknown
+            nodes.askOrThrow(
+                    running, TIMEOUT_MS); // a node that is down gets no replica, and its release may be unknown
         } else {
             var knownToAll = new ControllerRequest.FeatureUpdate(
                     MirrorState.FEATURE, (short) 1, ControllerRequest.Downgrade.NOT_ALLOWED);
@@ -239,6 +244,6 @@ record TopicRestore(
     }
 
     private void submit(ControllerRequest request) throws IOException {
-        ports.submit(request, deadlines);
+        services.submit(request, deadlines);
     }
 }

@@ -8,15 +8,15 @@ import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Where the records of a topic come from while it is restored. The topic's {@link MirrorState} holds this, so the restore survives restarts, and
+ * The source of a topic's records during its restore. The topic's {@link MirrorState} holds this, so the restore survives restarts, and
  * producers are rejected until it is done.
  *
- * @param topicId that the topic had in the backup
+ * @param topicId the id that the topic had in the backup
  * @param skipsDamage true if the restore continues behind damaged objects
  */
 record TopicSource(String folder, PointName point, Uuid topicId, boolean skipsDamage) {
 
-    /** Empty unless the topic is being restored. */
+    /** Returns empty unless the topic is being restored. */
     static Optional<TopicSource> of(TopicImage topic) {
         return MirrorState.of(topic).filter(MirrorState::isRestore).map(state -> parse(state.source()));
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class VerifyPass {
 
     /** The store retries by itself, so a few failures in a row are worth a report. */
-    private static final int QUIET_FAILURES = 3;
+    private static final int FAILURES_BEFORE_REPORT = 3;
 
     /** @param kind one of the kinds of {@link BackupFolder} */
     record Damage(String kind, ObjectId object, boolean isMissing, String reason) {}
@@ -89,7 +89,7 @@ final class VerifyPass {
                             : queue.element().object().timeMs());
             return !queue.isEmpty();
         } catch (IOException failed) {
-            failure = ++failures >= QUIET_FAILURES ? Deadlines.reason(failed) : "";
+            failure = ++failures >= FAILURES_BEFORE_REPORT ? Deadlines.reason(failed) : "";
             throw failed;
         }
     }

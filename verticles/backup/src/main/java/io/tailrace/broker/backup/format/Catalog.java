@@ -27,9 +27,9 @@ import java.util.zip.InflaterInputStream;
 /**
  * A cluster at one moment: its metadata, and where the records of its partitions are in the store.
  *
- * @param copies a partition without one never had a record
+ * @param copies has no entry for a partition that never had a record
  * @param lastPointMs the time of the newest complete point, this one included; 0 if there is none
- * @param settledMs of the objects before this time, later catalogs of the same run list only those that this one lists
+ * @param settledMs later catalogs of the same run list an object from before this time only if this catalog lists it
  * @param lagging partitions that had no leader or could not be copied, each with the time of the last point that had all of its records, or
  *     {@link #NEVER}
  * @param partialSinceMs 0, unless the newest point is partial: it may split transactions, or lack records that earlier points have. Then the
@@ -76,12 +76,12 @@ public record Catalog(
         lagging = Map.copyOf(lagging);
     }
 
-    /** The oldest time of the lagging partitions; 0 if there are none. */
+    /** Returns the oldest time of the lagging partitions, or 0 if there are none. */
     public long laggingSinceMs() {
         return lagging.values().stream().min(Long::compare).orElse(0L);
     }
 
-    /** The lagging partitions in words for an operator; empty if there are none. */
+    /** Describes the lagging partitions for an operator. Returns an empty string if there are none. */
     public String lag() {
         return lagging.entrySet().stream()
                 .min(Map.Entry.<PartitionKey, Long>comparingByValue()
@@ -122,12 +122,12 @@ public record Catalog(
         return copy == null ? 0 : copy.end();
     }
 
-    /** The size of all records. */
+    /** Returns the size of all records. */
     public long bytes() {
         return copies.values().stream().mapToLong(PartitionCopy::bytes).sum();
     }
 
-    /** The data objects that a restore reads. */
+    /** Returns the data objects that a restore reads. */
     public Set<ObjectId> objects() {
         return copies.values().stream()
                 .flatMap(copy -> copy.extents().stream())
@@ -140,8 +140,8 @@ public record Catalog(
         return health.orElse(Health.NONE).verification().damaged().keySet();
     }
 
-    /** The differences to an earlier catalog. A partition's copy may disappear only with its topic. */
-    @SuppressWarnings("ReferenceEquality") // what did not change is the same object
+    /** Encodes the differences from an earlier catalog. A partition's copy may disappear only with its topic. */
+    @SuppressWarnings("ReferenceEquality") // an unchanged copy is the same instance
     public byte[] changesSince(Catalog base) throws IOException {
         List<PartitionCopy> changed = new ArrayList<>();
         copies.forEach((partition, copy) -> {
@@ -171,7 +171,7 @@ public record Catalog(
         return packed.toByteArray();
     }
 
-    /** This catalog with the result of {@link #changesSince} applied. */
+    /** Returns this catalog with a result of {@link #changesSince} applied. */
     Catalog withChanges(InputStream changes) throws IOException {
         Stored stored;
         try (InputStream in = new InflaterInputStream(changes)) {
@@ -204,7 +204,8 @@ public record Catalog(
         try {
             return ImageSnapshot.decode(bytes);
         } catch (MetadataFormatException newer) {
-            throw new IOException("the backup is of a newer release of Tailrace: " + newer.getMessage(), newer);
+            throw new IOException(
+                    "the backup was written by a newer release of Tailrace: " + newer.getMessage(), newer);
         }
     }
 }

@@ -4,7 +4,7 @@ package io.tailrace.broker.backup.format;
 /**
  * Whole batches of one partition in a data object.
  *
- * @param position in the object, before encryption
+ * @param position the byte position in the object, before encryption
  * @param from the first offset that the extent covers; its first batch may begin earlier or, after compaction, later
  * @param to the end offset, exclusive
  * @param level how often these records were merged from smaller extents, or {@link #FINAL}

@@ -21,17 +21,17 @@ public record ObjectId(long timeMs, long random) {
 
     private static final Pattern LEAF = Pattern.compile("([0-9a-f]{12})-([0-9a-f]{16})");
 
-    /** The name within its folder. */
+    /** Returns the name within its folder. */
     public String leaf() {
         return digits(timeMs) + "-" + HexFormat.of().toHexDigits(random);
     }
 
-    /** A time as names have it. */
+    /** Formats a time for use in a name. */
     static String digits(long timeMs) {
         return HexFormat.of().toHexDigits(timeMs, 12);
     }
 
-    /** Empty for any other name, such as that of an unfinished upload. */
+    /** Returns empty for any other name, such as that of an unfinished upload. */
     public static Optional<ObjectId> parse(String leaf) {
         Matcher parts = LEAF.matcher(leaf);
         return parts.matches()

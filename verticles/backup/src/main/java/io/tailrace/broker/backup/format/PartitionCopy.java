@@ -13,13 +13,13 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the store has of one partition: extents without gaps from the log's start to {@code end}.
+ * The copy of one partition in the store: extents without gaps from the log's start to {@code end}.
  *
  * @param start the log start offset; it may lie inside the first extent
  * @param lastEpoch the leader epoch of the last batch, or -1
  * @param checkedEpoch the epoch of the last leader that was seen to have these batches, or -1
- * @param begunMs when this copy began from nothing
- * @param wholeBytes the size after the last time that all of the log was copied again
+ * @param begunMs the time at which this copy was empty
+ * @param wholeBytes the size after the last rewrite of the whole log
  * @param lastChecksum identifies the last batch, so that a later run notices a log with other records at these offsets; 0 if unknown
  */
 public record PartitionCopy(
@@ -43,7 +43,7 @@ public record PartitionCopy(
         return extents.stream().mapToLong(Extent::bytes).sum();
     }
 
-    /** Without the records below an offset, which is at most the end. */
+    /** Returns a copy without the records below an offset, which must not exceed the end. */
     public PartitionCopy startingAt(long offset) {
         if (offset <= start) {
             return this;
@@ -53,7 +53,7 @@ public record PartitionCopy(
                 topicId, partition, offset, end, lastEpoch, checkedEpoch, begunMs, wholeBytes, kept, lastChecksum);
     }
 
-    /** With extents that continue it, read from the leader of that epoch. */
+    /** Returns a copy with more extents at its end, which the leader of {@code leaderEpoch} has uploaded. */
     public PartitionCopy continued(List<Extent> more, int epochOfLastBatch, long checksum, int leaderEpoch) {
         List<Extent> all = Stream.concat(extents.stream(), more.stream()).toList();
         long reached = more.isEmpty() ? end : more.getLast().to();
@@ -70,18 +70,18 @@ public record PartitionCopy(
                 more.isEmpty() ? lastChecksum : checksum);
     }
 
-    /** With these extents in place of those that they overlap. */
+    /** Returns a copy in which these extents replace those that they overlap. */
     public PartitionCopy replacing(List<Extent> newer) {
         return with(overlaid(extents, newer));
     }
 
-    /** After all of the log was copied again. */
+    /** Returns a copy that records its current size, after a rewrite of the whole log. */
     public PartitionCopy renewed() {
         return new PartitionCopy(
                 topicId, partition, start, end, lastEpoch, checkedEpoch, begunMs, bytes(), extents, lastChecksum);
     }
 
-    /** This copy with only the extents that an earlier state lacks. */
+    /** Returns this copy with only the extents that an earlier state lacks. */
     PartitionCopy changesSince(@Nullable PartitionCopy base) {
         if (base == null || base.begunMs != begunMs) {
             return this;
@@ -90,7 +90,7 @@ public record PartitionCopy(
         return with(extents.stream().filter(it -> !known.contains(it)).toList());
     }
 
-    /** The reverse of {@link #changesSince}. */
+    /** Reverses {@link #changesSince}. */
     PartitionCopy appliedTo(@Nullable PartitionCopy base) {
         return base == null || base.begunMs != begunMs ? this : with(overlaid(base.extents, extents));
     }

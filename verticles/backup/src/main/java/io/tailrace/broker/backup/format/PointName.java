@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a catalog in the store. It has all that is needed to choose a point, or to delete one, without reading it.
+ * The name of a catalog in the store. It suffices to choose or delete a point without reading the catalog.
  *
  * @param id the time of the point, and the random number of the run that wrote it
  * @param baseMs the time of the base that the point's changes apply to; the base is of the same run
@@ -36,13 +36,13 @@ public record PointName(ObjectId id, long baseMs, boolean isComplete, boolean fo
         return new ObjectId(baseMs, run());
     }
 
-    /** The name within its folder. */
+    /** Returns the name within its folder. */
     public String leaf() {
         return id.leaf() + "-" + ObjectId.digits(baseMs) + (followsDeletion ? ".deletion" : "")
                 + (isComplete ? ".point" : ".progress");
     }
 
-    /** Empty for any other name. */
+    /** Returns empty for any other name. */
     public static Optional<PointName> parse(String leaf) {
         Matcher parts = LEAF.matcher(leaf);
         if (!parts.matches()) {

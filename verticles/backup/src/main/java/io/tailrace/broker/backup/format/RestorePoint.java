@@ -65,7 +65,7 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
                         + " is skipped, because " + damage.getMessage() + "."));
     }
 
-    /** The points before deletions of topics, and the newest point; oldest first. */
+    /** Returns the last point before each deletion of a topic, and the newest point, oldest first. */
     public static List<PointName> lastOfEachTopic(List<PointName> all) {
         Set<PointName> last = new LinkedHashSet<>();
         PointName before = null;
@@ -85,7 +85,10 @@ public record RestorePoint(BackupFolder folder, PointName name, Catalog catalog)
         return all.stream().filter(PointName::isComplete).toList();
     }
 
-    /** Never guesses between folders: the newest may be that of an empty cluster that started after the disks were lost. */
+    /**
+     * Opens the named folder, or the only one. It never chooses between several: the newest may belong to an empty cluster that started
+     * after the disks were lost.
+     */
     public static BackupFolder folder(ObjectStore store, String secret, Optional<String> backup) throws IOException {
         List<String> names = BackupFolder.names(store);
         if (names.isEmpty()) {

@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RestoredBatches {
 
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     /** Base offset and length. */
     static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
     private static final String UNLISTED = "the catalog lists no object for them";
 
-    /** Takes whole batches, which are valid until it returns. */
+    /** Receives whole batches. The buffer is valid only during the call. */
     @FunctionalInterface
     public interface BatchSink {
         void accept(ByteBuffer batches) throws IOException;
@@ -60,7 +60,7 @@ public final class RestoredBatches {
     /** The epoch of each producer with an open transaction. */
     private final NavigableMap<Long, Short> open = new TreeMap<>();
 
-    private ByteBuffer piece;
+    private ByteBuffer chunk;
     private long nextOffset;
     private int leaderEpoch;
     private long timestampMs;
@@ -81,7 +81,7 @@ public final class RestoredBatches {
         this.covered = copy.start();
         this.copy = copy;
         this.sink = sink;
-        this.piece = ByteBuffer.allocate(Math.clamp(copy.bytes(), PREFIX_BYTES, PIECE_BYTES));
+        this.chunk = ByteBuffer.allocate(Math.clamp(copy.bytes(), PREFIX_BYTES, CHUNK_BYTES));
     }
 
     /**
@@ -159,23 +159,23 @@ public final class RestoredBatches {
             if (batch.nextOffset() > copy.start()) {
                 keepBatch(size);
             }
-            if (piece.position() >= PIECE_BYTES) {
+            if (chunk.position() >= CHUNK_BYTES) {
                 flush();
             }
         }
         return Optional.empty();
     }
 
-    /** Reads a batch to the position of {@link #piece}, checks it, and returns its size. */
+    /** Reads a batch to the position of {@link #chunk}, checks it, and returns its size. */
     private int readBatch(DataInputStream in, Extent extent, int maxBytes) throws IOException {
         try {
             in.readFully(prefix);
             int size = PREFIX_BYTES + ByteBuffer.wrap(prefix).getInt(Long.BYTES);
             if (size >= BatchLayout.HEADER_BYTES && size <= maxBytes) {
                 makeRoom(size);
-                int at = piece.position();
-                in.readFully(piece.put(at, prefix).array(), at + PREFIX_BYTES, size - PREFIX_BYTES);
-                batch.at(piece, at);
+                int at = chunk.position();
+                in.readFully(chunk.put(at, prefix).array(), at + PREFIX_BYTES, size - PREFIX_BYTES);
+                batch.at(chunk, at);
                 if (BatchChecks.integrity(batch) == BatchVerdict.VALID && batch.baseOffset() >= nextOffset) {
                     return size;
                 }
@@ -189,15 +189,15 @@ public final class RestoredBatches {
 
     private void keepBatch(int size) throws IOException {
         if (damage != null) {
-            byte[] behindGap = Arrays.copyOfRange(piece.array(), piece.position(), piece.position() + size);
+            byte[] behindGap = Arrays.copyOfRange(chunk.array(), chunk.position(), chunk.position() + size);
             put(endGap(batch.baseOffset()));
             makeRoom(size);
-            batch.at(piece.put(piece.position(), behindGap), piece.position());
+            batch.at(chunk.put(chunk.position(), behindGap), chunk.position());
         }
-        piece.position(piece.position() + size);
+        chunk.position(chunk.position() + size);
         nextOffset = batch.nextOffset();
         covered = nextOffset;
-        takeIn();
+        trackBatch();
     }
 
     private void beginGap(String reason) {
@@ -238,7 +238,7 @@ public final class RestoredBatches {
         return header.flip();
     }
 
-    private void takeIn() {
+    private void trackBatch() {
         leaderEpoch = batch.partitionLeaderEpoch();
         timestampMs = Math.max(timestampMs, batch.maxTimestamp());
         if (batch.isControl()) {
@@ -269,21 +269,21 @@ public final class RestoredBatches {
     private void put(List<ByteBuffer> batches) {
         for (ByteBuffer added : batches) {
             makeRoom(added.remaining());
-            piece.put(added);
+            chunk.put(added);
         }
     }
 
     private void makeRoom(int bytes) {
-        if (bytes > piece.remaining()) {
-            piece = ByteBuffer.allocate(piece.position() + bytes + Math.min(piece.capacity(), PIECE_BYTES / 4))
-                    .put(piece.flip());
+        if (bytes > chunk.remaining()) {
+            chunk = ByteBuffer.allocate(chunk.position() + bytes + Math.min(chunk.capacity(), CHUNK_BYTES / 4))
+                    .put(chunk.flip());
         }
     }
 
     private void flush() throws IOException {
-        if (piece.position() > 0) {
-            sink.accept(piece.slice(0, piece.position()));
+        if (chunk.position() > 0) {
+            sink.accept(chunk.slice(0, chunk.position()));
         }
-        piece.clear();
+        chunk.clear();
     }
 }

@@ -44,7 +44,7 @@ public final class SavedPositions {
         this.wanted = wanted;
     }
 
-    /** The positions in one topic, by group and partition. */
+    /** Returns the committed offsets in one topic, by group and partition. */
     public static Map<String, Map<Integer, OffsetCommitValue>> read(
             RestorePoint point, TopicImage topic, Function<PartitionKey, MissingRange.Handler> missing)
             throws IOException {
@@ -66,7 +66,7 @@ public final class SavedPositions {
         return groups;
     }
 
-    /** The commits that move positions back, for the end of one partition of {@code __consumer_offsets}. */
+    /** Returns the commits that move groups back to the ends of lagging partitions, for one partition of {@code __consumer_offsets}. */
     public static List<SimpleRecord> corrections(RestorePoint point, PartitionCopy copy) throws IOException {
         if (point.catalog().lagging().isEmpty()) {
             return List.of();
@@ -83,7 +83,7 @@ public final class SavedPositions {
         return records;
     }
 
-    /** Returns whether it has changed the commit. */
+    /** Limits a commit to the end of a lagging partition. Returns true if it has changed the commit. */
     private boolean moveBack(OffsetCommitKey key, CoordinatorRecord commit) {
         Catalog catalog = point.catalog();
         long end = catalog.image()

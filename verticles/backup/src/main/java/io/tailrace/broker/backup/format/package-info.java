@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a backup consists of: data objects with record batches, and catalogs that list them. Start reading at {@link
+ * The format of a backup: data objects with record batches, and catalogs that list them. Start reading at {@link
  * io.tailrace.broker.backup.format.BackupFolder}.
  *
  * <p>The records of this package are stored by their shape. Add components only at the end.

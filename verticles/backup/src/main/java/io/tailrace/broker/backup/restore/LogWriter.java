@@ -16,11 +16,11 @@ import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.producer.TransactionTerms;
 import java.io.IOException;
 
-/** Writes restored partitions through the log store, as a follower would, so that indexes, epochs and producers are complete. One thread. */
+/** Writes restored partitions through the log store, as a follower would, so that indexes, epochs and producers are complete. Not thread-safe. */
 final class LogWriter implements AutoCloseable {
 
-    /** Nothing is synced before the end. */
-    private static final LogConfig.FlushConfig AT_THE_END = new LogConfig.FlushConfig(Long.MAX_VALUE, Long.MAX_VALUE);
+    /** Logs are synced only when the writer closes. */
+    private static final LogConfig.FlushConfig NO_FLUSH = new LogConfig.FlushConfig(Long.MAX_VALUE, Long.MAX_VALUE);
 
     private static final int ANY_EPOCH = -1;
 
@@ -43,7 +43,7 @@ final class LogWriter implements AutoCloseable {
         PartitionLog log = shard.create(
                 partition.topicPartition(),
                 partition.topicId(),
-                config.withFlush(AT_THE_END),
+                config.withFlush(NO_FLUSH),
                 System.currentTimeMillis());
         int aborted = source.readInto(batches -> {
             startAt(log, Math.min(copy.start(), batches.getLong(0)));

@@ -44,10 +44,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** Restores one node: writes its replicas and the new cluster's metadata into empty directories. The node must not be running. */
 public final class NodeRestore {
 
-    /** Partitions that are read at the same time. */
+    /** The number of partitions that are read in parallel. */
     private static final int THREADS = 8;
 
-    /** @param bytes of the records that were read and checked */
+    /** @param bytes the size of the records that were read and checked */
     public record Totals(int partitions, long bytes, int abortedTransactions, Findings findings) {}
 
     /** @param layers the settings that topics inherit on this node */

@@ -35,7 +35,7 @@ public final class RestoreNote {
     }
 
     /**
-     * The first records of the metadata log; none unless the node was just restored.
+     * Returns the first records of the metadata log, or none unless the node was just restored.
      *
      * @throws IOException if the restore has not finished
      */
@@ -52,7 +52,7 @@ public final class RestoreNote {
         return ImageSnapshot.records(ImageSnapshot.decode(snapshot));
     }
 
-    /** The metadata log has the records now. */
+    /** Deletes the file, once the metadata log has its records. */
     public static void forget(Path dir) throws IOException {
         Files.deleteIfExists(dir.resolve(FILE));
     }

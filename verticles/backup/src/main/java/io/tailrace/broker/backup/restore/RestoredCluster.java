@@ -32,13 +32,13 @@ import org.apache.kafka.common.internals.Topic;
  * The metadata that a restored cluster begins with. Every node computes the same id and the same replicas from the same point and nodes, so
  * nodes that were restored differently reject each other.
  *
- * <p>The nodes appear as if they had been stopped cleanly. A node that was not restored lacks the note of that stop, and its replicas are not
+ * <p>The nodes appear as if they had been stopped cleanly. A node that was not restored lacks the clean shutdown file, and its replicas are not
  * trusted.
  */
 public final class RestoredCluster {
 
-    /** The old cluster may have gone on after the point. */
-    private static final int EPOCHS_TO_SPARE = 100_000;
+    /** Leader epochs skip this many, because the old cluster may have had elections after the point. */
+    private static final int EPOCH_GAP = 100_000;
 
     /** Epochs and producer ids also grow with the time since then, so that two restores of one point share none. */
     private static final long ORIGIN_MS = Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
@@ -64,16 +64,16 @@ public final class RestoredCluster {
         this.keepsReplicas = nodes.containsAll(nodesOf(old));
         this.nowMs = nowMs;
         UUID id = UUID.nameUUIDFromBytes((point.folder().name() + point.name().leaf() + nodes).getBytes(UTF_8));
-        // As in Kafka's own ids, the text must not begin with a dash.
+        // Like Kafka's own ids, the text must not begin with a dash.
         this.clusterId = new Uuid(id.getMostSignificantBits() >>> 1, id.getLeastSignificantBits()).toString();
     }
 
-    /** @param nodes of the new cluster; replicas stay where they were if the old nodes are among them */
+    /** @param nodes the nodes of the new cluster; replicas stay where they were if the old nodes are among them */
     public static ClusterImage of(RestorePoint point, SortedSet<Integer> nodes, long nowMs) {
         return ImageBuilder.apply(ClusterImage.empty(""), new RestoredCluster(point, nodes, nowMs).records());
     }
 
-    /** The nodes that keep replicas. */
+    /** Returns the nodes that hold replicas. */
     public static SortedSet<Integer> nodesOf(ClusterImage image) {
         SortedSet<Integer> nodes = new TreeSet<>(image.brokers().keySet());
         nodes.removeIf(node -> !ScalingNodes.isStaying(node, image));
@@ -131,7 +131,7 @@ public final class RestoredCluster {
             List<Integer> replicas = keepsReplicas
                     ? replicas(partition)
                     : spread(replicas(partition).size());
-            long epoch = Math.max((long) partition.leaderEpoch() + EPOCHS_TO_SPARE, (nowMs - ORIGIN_MS) / 1_000);
+            long epoch = Math.max((long) partition.leaderEpoch() + EPOCH_GAP, (nowMs - ORIGIN_MS) / 1_000);
             partitions.add(new PartitionImage(
                     partition.index(),
                     replicas,
@@ -148,7 +148,7 @@ public final class RestoredCluster {
                 topic.name(), topic.id(), partitions, MirrorState.ofUsers(topic.configs()));
     }
 
-    /** As before a move that was under way. */
+    /** Returns the replicas without those that a running reassignment adds. */
     private static List<Integer> replicas(PartitionImage partition) {
         return partition.replicas().stream()
                 .filter(node -> !partition.addingReplicas().contains(node))

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The folder that this node writes to. Derives its key once, because that is slow. Safe from any thread that may block. */
-final class FolderKeeper {
+/** Caches the folder that this node writes to, because deriving its key is slow. Thread-safe; methods block. */
+final class FolderCache {
 
     private static final Pattern ID = Pattern.compile("[0-9a-z]{1,64}");
 
@@ -20,7 +20,7 @@ final class FolderKeeper {
     private final String secret;
     private volatile @Nullable BackupFolder known;
 
-    FolderKeeper(ObjectStore store, String secret) {
+    FolderCache(ObjectStore store, String secret) {
         this.store = store;
         this.secret = secret;
     }
@@ -36,7 +36,7 @@ final class FolderKeeper {
         return known;
     }
 
-    /** The folder of this cluster. */
+    /** Returns this cluster's folder. */
     BackupFolder own(ClusterImage image) throws IOException {
         String id = image.configs(ConfigTarget.brokerDefaults()).get(BackupFolder.ID_SETTING);
         if (id == null) {
@@ -45,13 +45,13 @@ final class FolderKeeper {
         return withId(id);
     }
 
-    /** Any folder of the store, to read from. */
+    /** Opens any folder of the store for reading. */
     BackupFolder any(String name) throws IOException {
         BackupFolder own = known;
         return own != null && own.name().equals(name) ? own : RestorePoint.folder(store, secret, Optional.of(name));
     }
 
-    /** The folder that the controller names. */
+    /** Returns the folder that the controller has named. Throws if this node has another secret. */
     BackupFolder named(String name) throws IOException {
         BackupFolder folder = withId(name.substring(0, Math.max(0, name.indexOf('-'))));
         if (!folder.name().equals(name)) {

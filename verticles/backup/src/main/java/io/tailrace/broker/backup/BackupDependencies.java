@@ -25,18 +25,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * What the backup needs from the node around it.
+ * The parts of a node that the backup uses.
  *
- * @param inTouch whether the controller has heard from this node just now
+ * @param hasControllerContact returns true while the controller receives this node's heartbeats
  * @param layers the settings that topics inherit
  * @param spool a local directory for temporary files
  */
-public record BackupPorts(
+public record BackupDependencies(
         int nodeId,
         Bus bus,
         MetadataView metadata,
         ControllerClient controller,
-        BooleanSupplier inTouch,
+        BooleanSupplier hasControllerContact,
         Function<ClusterImage, ConfigLayers> layers,
         NodeApis apis,
         MarkerGate markers,
@@ -76,7 +76,7 @@ public record BackupPorts(
         return changes.entrySet().stream().allMatch(it -> it.getValue().equals(values.getOrDefault(it.getKey(), "")));
     }
 
-    /** Asks the controller for one change, waits, and fails if it is rejected. */
+    /** Sends one change to the controller and waits for it. Throws if the controller rejects it. */
     void submit(ControllerRequest request, Deadlines deadlines) throws IOException {
         ControllerReply reply = deadlines.await(
                 controller.submit(request, CONTROLLER_TIMEOUT_MS).toCompletionStage(),
@@ -91,7 +91,7 @@ public record BackupPorts(
                         it.topics().getFirst().outcome();
                     case ControllerReply.ConfigsAltered it ->
                         it.targets().getFirst().outcome();
-                    default -> throw new IllegalStateException("the controller has returned " + reply);
+                    default -> throw new IllegalStateException("unexpected reply from the controller: " + reply);
                 };
         if (!outcome.isOk()) {
             throw new IOException(outcome.message().isEmpty() ? outcome.error().message() : outcome.message());
