@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Decides ChangeMirror. */
+/** Turns a {@link MirrorChange} into metadata records. */
 final class MirrorChanges {
     private MirrorChanges() {}
 
@@ -43,7 +43,7 @@ final class MirrorChanges {
                 : draft.emit(new MetadataRecord.ConfigChanged(MirrorState.SETTINGS, settings, removed));
     }
 
-    /** One record has topic and state, so that no image shows the topic as writable. */
+    /** Creates the topic and its mirror state in one record, so that no image shows the topic as writable. */
     private static Outcome create(MirrorChange.Create change, TopicCreation creation, TopicIds ids, Draft draft) {
         if (draft.image().configs(MirrorState.SETTINGS).isEmpty()
                 && !change.source().startsWith(MirrorState.BACKUP)) {
@@ -77,7 +77,10 @@ final class MirrorChanges {
         return Outcome.ok();
     }
 
-    /** One unit: a leader records the new epoch in its log in the same step in which it begins to accept writes. */
+    /**
+     * Returns records that must be applied atomically: a leader records the new epoch in its log in the same step in which it begins to
+     * accept writes.
+     */
     private static List<MetadataRecord> end(TopicImage topic, MirrorChange.SwitchedTopic switched) {
         MirrorState state = new MirrorState(MirrorState.of(topic).orElseThrow().source(), switched.switchedAt());
         List<MetadataRecord> records = new ArrayList<>();

@@ -7,9 +7,9 @@ import org.apache.kafka.common.Uuid;
 
 /** A change of the metadata by a mirror. Each becomes records that all releases can read. */
 public sealed interface MirrorChange {
-    /** Replaces the settings of the mirror; none stop it. Answered by {@link ControllerReply.Done}. */
+    /** Replaces the settings of the mirror. An empty map stops it. Answered by {@link ControllerReply.Done}. */
     record Define(Map<String, String> settings) implements MirrorChange {
-        /** Without the source's login. */
+        /** Omits the values, which include the source's login. */
         @Override
         public String toString() {
             return "Define" + settings.keySet();

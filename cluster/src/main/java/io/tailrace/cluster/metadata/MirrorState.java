@@ -9,17 +9,18 @@ import java.util.Set;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Where a topic was copied from, and whether it still follows that source. The controller keeps it among the topic's settings, where users neither see nor
+ * The source of a copied topic, and whether the topic still follows it. The controller keeps it among the topic's settings, where users
+ * neither see nor
  * change it.
  *
  * @param source the ids of the source's cluster and topic, as {@link #source(String, Uuid)} joins them
  * @param switchedAt the sum of the partitions' end offsets at the switch; {@link #FOLLOWING} before it
  */
 public record MirrorState(String source, long switchedAt) {
-    /** The name among the topic's settings. */
+    /** The key of this state among the topic's settings. */
     public static final String KEY = "mirror.state";
 
-    /** In place of {@link #switchedAt}. */
+    /** The value of {@link #switchedAt} before the switch. */
     public static final long FOLLOWING = -1;
 
     /** Holds the settings of the cluster's mirror. No request of Kafka's protocol can name it, because a node's name is a number. */
@@ -31,13 +32,13 @@ public record MirrorState(String source, long switchedAt) {
     /** Nodes that can mirror report level 1 or more of this feature. It is never finalized. */
     public static final String FEATURE = "mirror.version";
 
-    /** The level of {@link #FEATURE} from which on a node can read an encrypted login among the settings. */
+    /** The lowest level of {@link #FEATURE} at which a node can read an encrypted login among the settings. */
     public static final short SEALED_LOGINS = 2;
 
     /** A controller that knows this feature can read {@link MirrorChange.Mark}. It is never finalized. */
     public static final String MARKS_FEATURE = "mirror.marks.version";
 
-    /** How the source begins while a topic is restored from a backup. Such a topic is no business of the mirror. */
+    /** The prefix of the source while a topic is restored from a backup. The mirror ignores such a topic. */
     public static final String BACKUP = "backup:";
 
     private static final String FOLLOWS = FOLLOWING + " ";
@@ -46,7 +47,7 @@ public record MirrorState(String source, long switchedAt) {
         return clusterId + "/" + topicId;
     }
 
-    /** Empty for a topic that was not created by a mirror. */
+    /** Returns empty for a topic that was not created by a mirror. */
     public static Optional<MirrorState> of(TopicImage topic) {
         return Optional.ofNullable(topic.configs().get(KEY))
                 .map(text -> text.split(" ", 2))
@@ -62,12 +63,12 @@ public record MirrorState(String source, long switchedAt) {
         return ids;
     }
 
-    /** Whether the topic takes records from a mirror only. */
+    /** Returns true if only a mirror may write to the topic. */
     public static boolean follows(TopicImage topic) {
         return topic.configs().getOrDefault(KEY, "").startsWith(FOLLOWS);
     }
 
-    /** The settings of a topic without this state. */
+    /** Returns the settings of a topic without this state. */
     public static Map<String, String> ofUsers(Map<String, String> configs) {
         if (!configs.containsKey(KEY)) {
             return configs;
@@ -77,12 +78,12 @@ public record MirrorState(String source, long switchedAt) {
         return rest;
     }
 
-    /** Whether the source is a backup. */
+    /** Returns true if the source is a backup. */
     public boolean isRestore() {
         return source.startsWith(BACKUP);
     }
 
-    /** The value of the setting. */
+    /** Encodes this state as the value of {@link #KEY}. */
     public String text() {
         return switchedAt + " " + source;
     }

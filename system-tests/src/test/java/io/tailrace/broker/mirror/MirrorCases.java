@@ -416,7 +416,7 @@ abstract class MirrorCases {
     @Test
     void rejectsMistakesAndNamesTheCause() throws Exception {
         assertThat(target.rejected(target.address)).contains("this cluster's id");
-        assertThat(target.rejected(source.address, "--topics", "*")).contains("no regular expression");
+        assertThat(target.rejected(source.address, "--topics", "*")).contains("not a regular expression");
         assertThat(target.rejected(source.address, "--skip", "users")).contains("groups, rules, quotas");
         assertThat(target.rejected("127.0.0.1:" + FreePorts.one())).contains("Cannot use the source");
         assertThat(target.rejected("swich")).contains("did you mean switch");

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies rules and quotas, and lists the users that this cluster lacks: no request returns a password.
  *
- * <p>What the source removes is removed here, if this node has seen it there. Other rules stay, and are listed.
+ * <p>A rule or quota that the source removes is removed here too, if this node has seen it at the source. Other rules are kept, and listed
+ * in the notes.
  */
 final class AccessCopy {
     /** @param entity names by type; empty for the default */
@@ -60,7 +61,7 @@ final class AccessCopy {
         this.own = own;
     }
 
-    /** Never fails. */
+    /** Copies the parts that are not skipped. The future never fails; failures become notes. */
     Future<?> run(MirrorNotes notes) {
         Future<?> skipped = Future.succeededFuture();
         return Future.all(
@@ -90,7 +91,7 @@ final class AccessCopy {
         ours.stream()
                 .filter(it -> !theirs.contains(it) && !rulesBefore.contains(it))
                 .forEach(it -> notes.add(
-                        "This cluster has rules that the source has not, for",
+                        "This cluster has rules that the source does not have, for",
                         it.entry().principal()));
         List<AclBinding> added =
                 theirs.stream().filter(it -> !ours.contains(it)).toList();
@@ -119,7 +120,7 @@ final class AccessCopy {
                 .mapEmpty();
     }
 
-    /** Empty for a cluster without an authorizer. */
+    /** Returns the rules of a cluster, or empty if it has no authorizer. */
     private static Future<Optional<Set<AclBinding>>> rules(MirrorSide side) {
         DescribeAclsRequestData all =
                 new DescribeAclsRequest.Builder(AclBindingFilter.ANY).build().data();

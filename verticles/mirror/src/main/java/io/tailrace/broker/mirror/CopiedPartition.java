@@ -15,19 +15,19 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** How far one partition is copied, in one leader epoch of this node. It is either fetched, or waits for {@link RecordCopier} to locate it. */
+/** The copying state of one partition, in one leader epoch of this node. It is either fetched, or waits for {@link RecordCopier} to locate it. */
 final class CopiedPartition {
     final TopicImage topic;
     final PartitionKey key;
 
-    /** Of this cluster. The shard rejects appends from another epoch, in which the log may have been cut. */
+    /** The leader epoch in this cluster. The shard rejects appends from another epoch, in which the log may have been truncated. */
     final int leaderEpoch;
 
-    /** Whether the source's leader and the log's position are known. */
+    /** True if the source's leader and the log's position are known. */
     boolean isLocated;
 
-    /** Whether a round of a fetcher has it. */
-    boolean isFetched;
+    /** True while a fetch for this partition is in flight. */
+    boolean isFetchInFlight;
 
     Uuid sourceId = Uuid.ZERO_UUID;
     MirrorSide.Leader sourceLeader = new MirrorSide.Leader(-1, -1);
@@ -37,7 +37,7 @@ final class CopiedPartition {
     long endOffset = -1;
     int lastEpoch = -1;
 
-    /** The source's start, if it has deleted what would come next here; else -1. */
+    /** The source's log start offset, if the source has deleted the records that this copy needs next; else -1. */
     long skipTo = -1;
 
     /** False while the source cannot compare the last epoch, as after it has deleted that epoch's records. */
@@ -45,12 +45,12 @@ final class CopiedPartition {
 
     boolean isOutOfRange;
 
-    /** Where the log is to be cut before the next fetch. */
+    /** The point to which the log must be truncated before the next fetch. */
     @Nullable
     EpochEnd diverging;
 
-    /** Orders the fetch: partitions that got records last come last. */
-    long servedAt;
+    /** The round in which the partition last got records. Fetches list such partitions last, so that none starves. */
+    long lastServedRound;
 
     /** When the log was last empty or had all of the source's records; earlier if that is not known. Tombstones that it needs are younger. */
     long completeAtMs;
@@ -59,13 +59,13 @@ final class CopiedPartition {
     @Nullable
     BatchIdentity unverifiedBatch;
 
-    /** Whether the fetch in flight asks for {@link #unverifiedBatch}. */
+    /** True if the fetch in flight asks for {@link #unverifiedBatch}. */
     boolean isVerifying;
 
     /** The reason of the last failure; empty while copying works. */
     private String failure = "";
 
-    /** The mark in the metadata. */
+    /** The halt that the metadata has. */
     private @Nullable Halt storedHalt;
 
     /** The source's end that the metadata has, or -1. */
@@ -74,7 +74,7 @@ final class CopiedPartition {
     /** A halt that this node has found, until the metadata has it. */
     private @Nullable Halt foundHalt;
 
-    /** Whether the logs agree again, so that the mark {@link Halt#TRUNCATING} can be removed. */
+    /** True if the logs agree again, so that the mark {@link Halt#TRUNCATING} can be removed. */
     private boolean isTruncated;
 
     private long failingSinceMs;
@@ -103,7 +103,7 @@ final class CopiedPartition {
         return isVerifying ? endOffset - 1 : fetchOffset();
     }
 
-    /** Also if the log is about to be emptied. */
+    /** Returns true if the log is empty, or is about to be emptied. */
     boolean isEmpty() {
         return endOffset <= startOffset || skipTo > endOffset;
     }
@@ -119,7 +119,7 @@ final class CopiedPartition {
     }
 
     /** Records a round without a failure, whose fetch was sent at the given time. */
-    void succeeded(long sentAtMs) {
+    void onFetchSucceeded(long sentAtMs) {
         failure = "";
         completeAtMs = lag() == 0 ? sentAtMs : completeAtMs;
         isTruncated = storedHalt == Halt.TRUNCATING;
@@ -148,7 +148,7 @@ final class CopiedPartition {
         return halt() != null;
     }
 
-    /** Takes the partition's marks from a new image. */
+    /** Reads the partition's marks from a new image. */
     void onMarks(MirrorMarks marks) {
         Halt stored = marks.halt(key.topicId(), key.partition());
         storedSourceEnd = marks.sourceEnd(key.topicId(), key.partition());
@@ -172,8 +172,8 @@ final class CopiedPartition {
         return storedHalt == null && foundHalt == null && lag() > 0 && storedSourceEnd <= endOffset;
     }
 
-    /** Handles a source whose log leaves this one at {@code point}. The copy may be the last one, so only the operator can give it up. */
-    void sourceDiverges(EpochEnd point) {
+    /** Handles a source whose log leaves this one at {@code point}. The copy may be the last one, so only the operator may truncate it. */
+    void onDivergence(EpochEnd point) {
         if (endOffset <= startOffset || (storedHalt == Halt.TRUNCATING && !isTruncated)) {
             diverging = point;
             fail(Halt.TRUNCATING.message());
@@ -182,8 +182,8 @@ final class CopiedPartition {
         }
     }
 
-    /** The source has named the partition's leader. The log's position is read next. */
-    void foundAt(Uuid topicId, MirrorSide.Leader leader) {
+    /** Records the partition's leader at the source. The log's position must be read next. */
+    void onLeaderFound(Uuid topicId, MirrorSide.Leader leader) {
         sourceId = topicId;
         sourceLeader = leader;
         endOffset = -1;
@@ -191,18 +191,18 @@ final class CopiedPartition {
     }
 
     /** Decides how to continue after a fetch was out of range. */
-    void sourceHas(long start, long end) {
+    void onSourceRange(long start, long end) {
         isOutOfRange = false;
         comparesEpoch = false;
         if (endOffset <= start) {
             unverifiedBatch = null;
             skipTo = start;
         } else if (endOffset > end) {
-            sourceDiverges(new EpochEnd(-1, end > startOffset ? end : start));
+            onDivergence(new EpochEnd(-1, end > startOffset ? end : start));
         }
     }
 
-    boolean mayBeFetched() {
+    boolean isFetchable() {
         return endOffset >= 0
                 && !isHalted()
                 && !isOutOfRange
@@ -210,23 +210,23 @@ final class CopiedPartition {
                 && leaderEpoch > sourceLeader.epoch();
     }
 
-    /** Takes the log's position from its shard. */
-    void aligned(AlignMirrored.Result log) {
+    /** Records the log's position, which its shard has returned. */
+    void onAligned(AlignMirrored.Result log) {
         if (log.error() == Errors.NONE) {
             startOffset = log.startOffset();
             endOffset = log.endOffset();
             lastEpoch = log.lastEpoch();
             unverifiedBatch = log.lastBatch();
         } else {
-            failHere(log.error());
+            failLocally(log.error());
         }
     }
 
-    void failHere(Errors error) {
+    void failLocally(Errors error) {
         fail("This cluster cannot write: " + error.message());
     }
 
-    /** Has the shards align these partitions; never fails. */
+    /** Asks the shards to align these partitions with the source. The future never fails. */
     static Future<?> align(
             Bus bus, Collection<CopiedPartition> partitions, ToLongFunction<CopiedPartition> sourceStart) {
         ShardSplit<AlignMirrored.Part, CopiedPartition> split = new ShardSplit<>(bus);
@@ -235,9 +235,12 @@ final class CopiedPartition {
                     it.key,
                     new AlignMirrored.Part(it.key, it.leaderEpoch, sourceStart.applyAsLong(it), it.diverging),
                     it);
-            it.diverging = null; // the next fetch finds it again if the cut fails
+            it.diverging = null; // the next fetch finds it again if the truncation fails
         }
         return split.ask(
-                AlignMirrored::new, AlignMirrored.Reply::results, CopiedPartition::aligned, CopiedPartition::failHere);
+                AlignMirrored::new,
+                AlignMirrored.Reply::results,
+                CopiedPartition::onAligned,
+                CopiedPartition::failLocally);
     }
 }

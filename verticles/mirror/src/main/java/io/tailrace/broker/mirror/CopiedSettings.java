@@ -19,11 +19,14 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 /**
  * The settings that a copy gets from its original.
  *
- * @param wanted by name; empty for a setting that is left to this cluster's default
+ * @param wanted the values by name; empty for a setting that is left to this cluster's default
  * @param rejected settings of the original that this cluster does not have, as {@code name=value}
  */
 record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejected) {
-    /** These decide which records a topic accepts and keeps, so a default of the source counts too. Defaults about disks and replicas stay this cluster's. */
+    /**
+     * These settings decide which records a topic accepts and keeps, so the source's defaults are copied too. Defaults for disks and
+     * replicas are not.
+     */
     private static final Set<String> INHERITED = Set.of(
             TopicConfig.CLEANUP_POLICY_CONFIG,
             TopicConfig.RETENTION_MS_CONFIG,
@@ -42,22 +45,22 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
 
     private static final String NO_LIMIT = Long.toString(Long.MAX_VALUE);
 
-    /** These name brokers or storage of the source. */
-    private static final Pattern OF_THE_SOURCE =
+    /** Matches the settings that refer to the source's brokers or storage. */
+    private static final Pattern SOURCE_SPECIFIC =
             Pattern.compile("remote[.].*|local[.].*|.*[.]throttled[.]replicas|replication[.]factor");
 
     static CopiedSettings of(List<DescribeConfigsResourceResult> original, Map<String, String> defaults) {
         CopiedSettings settings = new CopiedSettings(new TreeMap<>(), new ArrayList<>());
         for (DescribeConfigsResourceResult it : withCurrentNames(original)) {
             boolean isSet = it.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id();
-            boolean counts = it.value() != null
+            boolean isWanted = it.value() != null
                     && (isSet || (INHERITED.contains(it.name()) && !it.value().equals(defaults.get(it.name()))));
-            if (counts && isAccepted(it.name(), it.value())) {
+            if (isWanted && isAccepted(it.name(), it.value())) {
                 settings.wanted.put(it.name(), Optional.of(it.value()));
-            } else if (counts) {
+            } else if (isWanted) {
                 settings.rejected.add(it.name() + "=" + it.value());
             } else if (defaults.containsKey(it.name())
-                    && !OF_THE_SOURCE.matcher(it.name()).matches()) {
+                    && !SOURCE_SPECIFIC.matcher(it.name()).matches()) {
                 settings.wanted.put(it.name(), Optional.empty());
             }
         }
@@ -88,20 +91,20 @@ record CopiedSettings(Map<String, Optional<String>> wanted, List<String> rejecte
     private static boolean isAccepted(String name, String value) {
         try {
             TopicConfigs.SCHEMA.parse(name, value);
-            return !OF_THE_SOURCE.matcher(name).matches();
+            return !SOURCE_SPECIFIC.matcher(name).matches();
         } catch (ConfigException unknown) {
             return false;
         }
     }
 
-    /** For a new topic. */
+    /** Returns the settings for a new topic. */
     Map<String, Optional<String>> initial() {
         Map<String, Optional<String>> set = new TreeMap<>(wanted);
         set.values().removeIf(Optional::isEmpty);
         return set;
     }
 
-    /** For a topic that has {@code current}. */
+    /** Returns the changes for a topic that has the {@code current} settings. */
     List<ControllerRequest.ConfigChange> changes(Map<String, String> current) {
         return wanted.entrySet().stream()
                 .filter(it -> !it.getValue().equals(Optional.ofNullable(current.get(it.getKey()))))

@@ -56,7 +56,7 @@ final class GroupCopy {
 
     /**
      * @param topics the copies whose offsets the groups contain
-     * @param ends of the copies; offsets in other partitions are left alone
+     * @param ends the end offsets of the copies; offsets in other partitions are left alone
      */
     Future<?> run(
             List<SourceGroup> groups, List<TopicImage> topics, Map<TopicPartition, Long> ends, MirrorNotes notes) {
@@ -89,7 +89,7 @@ final class GroupCopy {
                                 applied.succeeded() ? Future.succeededFuture() : Future.failedFuture(applied.cause())));
     }
 
-    /** Stores exact marks for all groups. This is due when copying pauses, because clients may commit here before it resumes. */
+    /** Stores exact marks for all groups. Call it when copying pauses, because clients may commit here before it resumes. */
     Future<Void> settle() {
         MirrorMarks stored = own.marks();
         Map<String, String> marks = new HashMap<>();

@@ -39,7 +39,7 @@ record GroupPlan(
     record Position(long offset, String metadata) {}
 
     /**
-     * @param ends of the copies, which limit the offsets; other partitions are left alone
+     * @param ends the end offsets of the copies, which limit the offsets; other partitions are left alone
      * @param remembered {@link #copied} of the last plan that was carried out; null after a restart
      */
     static GroupPlan of(

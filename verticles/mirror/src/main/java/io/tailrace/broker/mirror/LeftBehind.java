@@ -50,7 +50,7 @@ record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImag
 
     private static void add(List<String> sentences, String sentence, Collection<String> names) {
         if (!names.isEmpty()) {
-            sentences.add(sentence + ": " + MirrorSteps.many(names) + ".");
+            sentences.add(sentence + ": " + MirrorSteps.longList(names) + ".");
         }
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encrypts the secrets among a mirror's settings, because the metadata log keeps them. It uses AES-256-GCM with a key from {@code cluster.secret}.
  *
- * <p>The nonce is a keyed hash of the value. The same command so stores the same settings, and does not restart the mirror. The key is
+ * <p>The nonce is a keyed hash of the value. So the same command stores the same settings, and does not restart the mirror. The key is
  * derived slowly, so {@link #seal} and {@link #open} must not run on an event loop.
  */
 final class LoginSeal {

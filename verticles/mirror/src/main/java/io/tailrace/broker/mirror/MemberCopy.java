@@ -18,7 +18,7 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.types.SchemaException;
 
 /**
- * Gives a classic group the members that it has at the source, after a switch. A coordinator rejects the last commit of a member that it does not know, and
+ * Copies the members of a classic group from the source, after a switch. A coordinator rejects the last commit of a member that it does not know, and
  * that member then reads records twice.
  *
  * @param switched the names of the topics

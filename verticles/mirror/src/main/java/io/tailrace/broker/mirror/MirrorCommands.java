@@ -28,21 +28,21 @@ final class MirrorCommands {
     private static final long TIMEOUT_MS = 20_000;
 
     private static final long FIRST_ROUND_MS = 5_000;
-    private static final long URGENT_MS = 3_000;
+    private static final long URGENT_WAIT_MS = 3_000;
 
     private final Vertx vertx;
     private final OwnCluster own;
     private final Supplier<Optional<MirrorRounds>> mirror;
     private Future<?> last = Future.succeededFuture();
 
-    /** @param mirror as the newest image defines it */
+    /** @param mirror returns the mirror that the newest image defines */
     MirrorCommands(Vertx vertx, OwnCluster own, Supplier<Optional<MirrorRounds>> mirror) {
         this.vertx = vertx;
         this.own = own;
         this.mirror = mirror;
     }
 
-    /** Runs a round, unless another or a command is under way. */
+    /** Runs a round, unless a round or a command is running. */
     void round() {
         if (last.isComplete() && own.isController()) {
             queueRound().onFailure(bug -> LOG.error("a round of the mirror failed", bug));
@@ -57,9 +57,12 @@ final class MirrorCommands {
         return after(last, work);
     }
 
-    /** For commands without the source, which a round may wait for. A round commits no offsets in a topic that is switched. */
+    /**
+     * Waits only briefly for earlier work, because a round may be waiting for a lost source. This is safe: a round commits no offsets in a
+     * switched topic.
+     */
     private <T> Future<T> queueUrgent(Supplier<Future<T>> work) {
-        return after(last.timeout(URGENT_MS, TimeUnit.MILLISECONDS), work);
+        return after(last.timeout(URGENT_WAIT_MS, TimeUnit.MILLISECONDS), work);
     }
 
     private <T> Future<T> after(Future<?> earlier, Supplier<Future<T>> work) {
@@ -83,7 +86,7 @@ final class MirrorCommands {
                 : done.onSuccess(report -> LOG.info("mirror: {}", String.join(" ", report)));
     }
 
-    /** Waits a moment for the first round, so that the status has the topics. */
+    /** Starts the mirror, and waits briefly for the first round, so that the status has the topics. */
     private Future<List<String>> start(MirrorSettings settings) {
         return new MirrorStart(vertx, own).run(settings).compose(report -> queueRound()
                 .timeout(FIRST_ROUND_MS, TimeUnit.MILLISECONDS)
@@ -100,20 +103,20 @@ final class MirrorCommands {
         return command.isForced() ? queueUrgent(work) : queue(work);
     }
 
-    /** Returns the named copies; throws if a topic is none. */
+    /** Returns the named copies; throws if a topic is not a copy. */
     private List<TopicImage> requireCopies(Set<String> names) {
         List<TopicImage> copies =
                 own.copies().stream().filter(it -> names.contains(it.name())).toList();
         Set<String> unknown = new HashSet<>(names);
         copies.forEach(it -> unknown.remove(it.name()));
         if (!unknown.isEmpty()) {
-            throw new MirrorException("These topics are not mirrored: " + MirrorSteps.some(unknown)
+            throw new MirrorException("These topics are not mirrored: " + MirrorSteps.shortList(unknown)
                     + ". tailrace mirror status lists those that are.");
         }
         return copies;
     }
 
-    /** Gives the leaders the permission to truncate. It covers only the partitions that are halted now. */
+    /** Allows the leaders to truncate. This covers only the partitions that are halted now. */
     private Future<List<String>> truncate(Set<String> names) {
         Map<String, String> marks = new HashMap<>();
         List<String> partitions = new ArrayList<>();
@@ -132,10 +135,10 @@ final class MirrorCommands {
         }
         return own.mark(marks)
                 .map(List.of("The mirror drops the records that the source has lost, and continues: "
-                        + MirrorSteps.many(partitions) + "."));
+                        + MirrorSteps.longList(partitions) + "."));
     }
 
-    /** Notes the source's new ends. The round that follows no longer reports the returned records as missing here. */
+    /** Stores the source's new end offsets. The round that follows no longer reports the returned records as missing here. */
     private Future<List<String>> back(Map<String, Long> sourceEnds) {
         Map<String, String> marks = new HashMap<>();
         own.copies().stream()

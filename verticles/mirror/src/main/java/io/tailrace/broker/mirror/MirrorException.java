@@ -6,23 +6,23 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Why a step of the mirror failed, in a sentence for the operator. */
+/** The failure of a step of the mirror. Its message is a sentence for the operator. */
 final class MirrorException extends RuntimeException {
     private static final int MAX_REASON_LENGTH = 2_000;
 
-    private final boolean isPassing;
+    private final boolean isRetriable;
 
-    private MirrorException(String sentence, boolean isPassing) {
+    private MirrorException(String sentence, boolean isRetriable) {
         super(sentence, null, false, false);
-        this.isPassing = isPassing;
+        this.isRetriable = isRetriable;
     }
 
     MirrorException(String sentence) {
         this(sentence, false);
     }
 
-    /** A failure that another attempt may not have. */
-    static MirrorException passing(String sentence) {
+    /** Returns a failure that a retry may resolve. */
+    static MirrorException retriable(String sentence) {
         return new MirrorException(sentence, true);
     }
 
@@ -36,9 +36,9 @@ final class MirrorException extends RuntimeException {
         }
     }
 
-    static boolean isPassing(Throwable failure) {
+    static boolean isRetriable(Throwable failure) {
         return failure instanceof MirrorException it
-                ? it.isPassing
+                ? it.isRetriable
                 : failure instanceof RetriableException || failure instanceof IOException;
     }
 

@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What the mirror of this node reports to Prometheus. The series exist from the first mirror on. */
+/** The metrics of this node's mirror. They are registered when the first mirror starts. */
 final class MirrorMeters {
     private final AtomicLong partitions = new AtomicLong();
     private final AtomicLong failing = new AtomicLong();
@@ -21,8 +21,16 @@ final class MirrorMeters {
                 "tailrace.mirror.partitions",
                 partitions,
                 "Partitions that this node copies from another cluster");
-        gauge(registry, "tailrace.mirror.partitions.failing", failing, "Those of them that it cannot copy now");
-        gauge(registry, "tailrace.mirror.lag.records", lag, "Offsets that they lacked at the source's last response");
+        gauge(
+                registry,
+                "tailrace.mirror.partitions.failing",
+                failing,
+                "Mirrored partitions that this node cannot copy now");
+        gauge(
+                registry,
+                "tailrace.mirror.lag.records",
+                lag,
+                "Offsets that this node's copies lacked at the source's last response");
         bytes = Counter.builder("tailrace.mirror.copied.bytes")
                 .description("Bytes of batches copied from the source")
                 .register(registry);
@@ -35,7 +43,7 @@ final class MirrorMeters {
         Gauge.builder(name, value, AtomicLong::get).description(description).register(registry);
     }
 
-    void show(Collection<CopiedPartition> all) {
+    void update(Collection<CopiedPartition> all) {
         partitions.set(all.size());
         failing.set(all.stream().filter(it -> !it.problem().isEmpty()).count());
         lag.set(all.stream().mapToLong(CopiedPartition::lag).sum());

@@ -75,7 +75,7 @@ final class MirrorNotes {
     List<String> lines() {
         return fit(Stream.concat(
                         problems().stream(),
-                        notes.entrySet().stream().map(it -> line(it.getKey(), MirrorSteps.some(it.getValue()))))
+                        notes.entrySet().stream().map(it -> line(it.getKey(), MirrorSteps.shortList(it.getValue()))))
                 .toList());
     }
 
@@ -95,7 +95,7 @@ final class MirrorNotes {
     }
 
     private static String problemLine(Map.Entry<String, Set<String>> problem) {
-        return line(problem.getKey(), MirrorSteps.many(problem.getValue()));
+        return line(problem.getKey(), MirrorSteps.longList(problem.getValue()));
     }
 
     private static String line(String sentence, String names) {

@@ -30,7 +30,7 @@ final class MirrorRounds {
         this.own = own;
         this.groups = new GroupCopy(own);
         this.access = new AccessCopy(source, own);
-        notes.addProblem("The mirror has not looked at the source yet");
+        notes.addProblem("The mirror has not checked the source yet");
     }
 
     SourceCluster source() {
@@ -96,7 +96,7 @@ final class MirrorRounds {
     Future<?> copyDefinitions(SourceTopics topics, MirrorNotes found) {
         TopicCopy copy = new TopicCopy(source, own);
         return found.orProblem("Topics are not copied", copy.run(topics, found))
-                .compose(copied -> own.mark(Map.of(MirrorMarks.UNCOPIED, MirrorSteps.many(copy.uncopied(topics)))))
+                .compose(copied -> own.mark(Map.of(MirrorMarks.UNCOPIED, MirrorSteps.longList(copy.uncopied(topics)))))
                 .compose(stored -> own.startTransactionCoordinators())
                 .compose(started -> own.following().isEmpty() && !own.copies().isEmpty()
                         ? Future.succeededFuture()

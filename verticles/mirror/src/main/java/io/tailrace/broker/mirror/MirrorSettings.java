@@ -20,12 +20,12 @@ import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
 /**
- * What a mirror copies, from where, and with which login.
+ * The settings of a mirror: its source, its login, and the data to copy.
  *
  * @param values the arguments of the command that started it, and the source's cluster id; they include secrets, which {@link LoginSeal} may have encrypted
  */
 record MirrorSettings(Map<String, String> values) {
-    /** In place of a SASL mechanism: the first of SCRAM and PLAIN that the source accepts. */
+    /** A placeholder for the SASL mechanism. It selects the first of SCRAM and PLAIN that the source accepts. */
     static final String ANY_MECHANISM = "ANY";
 
     private static final String CLUSTER_ID = "cluster.id";
@@ -39,14 +39,14 @@ record MirrorSettings(Map<String, String> values) {
             Set.of(MirrorProtocol.SOURCE, MirrorProtocol.TOPICS, MirrorProtocol.EXCEPT, MirrorProtocol.SKIP);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Empty while the cluster has no mirror. */
+    /** Returns empty if the cluster has no mirror. */
     static Optional<MirrorSettings> of(ClusterImage image) {
         return Optional.of(image.configs(MirrorState.SETTINGS))
                 .filter(it -> !it.isEmpty())
                 .map(MirrorSettings::new);
     }
 
-    /** Checks the arguments of a command. Client properties about other things than TLS and login are left out. */
+    /** Checks the arguments of a command. Client properties other than those for TLS and login are dropped. */
     static MirrorSettings parse(Map<String, String> arguments) {
         Map<String, String> values = new HashMap<>(arguments);
         values.keySet()
@@ -97,7 +97,7 @@ record MirrorSettings(Map<String, String> values) {
                             .asMatchPredicate()
                             .negate());
         } catch (PatternSyntaxException invalid) {
-            throw new MirrorException("'" + invalid.getPattern() + "' is no regular expression: "
+            throw new MirrorException("'" + invalid.getPattern() + "' is not a regular expression: "
                     + invalid.getDescription() + ". Write orders.* for all names that begin with orders.");
         }
     }
@@ -114,7 +114,7 @@ record MirrorSettings(Map<String, String> values) {
                 .toList();
     }
 
-    /** Empty until the source has been asked. */
+    /** Returns the source's cluster id, or empty before the first request to it. */
     Optional<String> clusterId() {
         return Optional.ofNullable(values.get(CLUSTER_ID));
     }
@@ -123,7 +123,7 @@ record MirrorSettings(Map<String, String> values) {
         return with(CLUSTER_ID, id);
     }
 
-    /** A time at which no copy had records yet; 0 if that is not known. */
+    /** Returns a time at which all copies were still empty, or 0 if none is known. */
     long emptyAtMs() {
         return Long.parseLong(values.getOrDefault(EMPTY_AT, "0"));
     }
@@ -150,7 +150,7 @@ record MirrorSettings(Map<String, String> values) {
         return values.getOrDefault(MirrorProtocol.CLIENT + PROTOCOL, "PLAINTEXT");
     }
 
-    /** Reads the key stores that the properties name, and so blocks. */
+    /** Returns the options for a client of the source. Blocks, because it reads key stores. */
     ClientOptions clientOptions() {
         Map<String, String> properties = new HashMap<>();
         values.forEach((key, value) -> {
@@ -178,7 +178,7 @@ record MirrorSettings(Map<String, String> values) {
         }
     }
 
-    /** Without the login. */
+    /** Omits the login. */
     @Override
     public String toString() {
         return "MirrorSettings[" + source() + "]";

@@ -14,12 +14,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
-/** The source or this cluster, as far as both answer the same requests. */
+/** The requests that the mirror sends both to the source and to this cluster. */
 interface MirrorSide {
     /** The broker that leads a partition, or -1, and its epoch, or -1. */
     record Leader(int node, int epoch) {}
 
-    /** Which offset of a partition. */
+    /** Selects an offset of a partition. */
     enum Bound {
         START,
         END,
@@ -29,18 +29,18 @@ interface MirrorSide {
 
     /** The offsets that the leaders returned, and why others are missing. */
     record Offsets(Map<TopicPartition, Long> known, Map<TopicPartition, String> missing) {
-        /** Throws unless all are known. */
+        /** Returns all offsets, or throws if one is missing. */
         Map<TopicPartition, Long> all() {
             if (!missing.isEmpty()) {
                 Map.Entry<TopicPartition, String> first =
                         missing.entrySet().iterator().next();
-                throw MirrorException.passing(first.getKey() + " has no offset: " + first.getValue());
+                throw MirrorException.retriable(first.getKey() + " has no offset: " + first.getValue());
             }
             return known;
         }
     }
 
-    /** The sum of the offsets of each topic. */
+    /** Returns the sum of the offsets of each topic. */
     static Map<String, Long> byTopic(Map<TopicPartition, Long> offsets) {
         Map<String, Long> sums = new HashMap<>();
         offsets.forEach((partition, offset) -> sums.merge(partition.topic(), offset, Long::sum));
@@ -52,7 +52,7 @@ interface MirrorSide {
     /** Asks any broker. */
     <R extends ApiMessage> Future<R> askAny(ApiMessage request, int version);
 
-    /** Never fails. */
+    /** Asks the leaders for offsets. The future never fails; the result lists the missing ones. */
     default Future<Offsets> offsets(Map<TopicPartition, Leader> partitions, Bound bound) {
         Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>());
         Map<Integer, Map<String, ListOffsetsTopic>> byNode = new HashMap<>();

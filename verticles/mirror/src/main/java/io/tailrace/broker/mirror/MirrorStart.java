@@ -19,7 +19,7 @@ import org.apache.kafka.common.message.InitProducerIdResponseData;
 
 /** Checks the settings of a new mirror against the source, and stores them. */
 record MirrorStart(Vertx vertx, OwnCluster own) {
-    /** @param producerId one that the source has handed out; 0 if it denies that, as the ids of any Kafka are in the first range */
+    /** @param producerId an id that the source has assigned; 0 if it denies the request, because every Kafka cluster uses the first range of ids */
     private record Probe(MirrorSettings settings, long producerId) {}
 
     /** Returns the report. */
@@ -38,7 +38,7 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                         : "");
     }
 
-    /** The password itself goes only to a source that has no SCRAM. */
+    /** Tries SCRAM first, so that the password itself is sent only to a source without SCRAM. */
     private Future<Probe> logIn(MirrorSettings settings) {
         if (!settings.mechanism().equals(MirrorSettings.ANY_MECHANISM)) {
             return probe(settings);
@@ -66,7 +66,7 @@ record MirrorStart(Vertx vertx, OwnCluster own) {
                 .onComplete(done -> source.close());
     }
 
-    /** Producer ids jump first, so that no producer of this cluster gets an id that the copies contain. */
+    /** Raises the producer ids first, so that no producer of this cluster gets an id that the copies contain. */
     private Future<List<String>> define(Probe probe) {
         ClusterImage image = own.image();
         Optional<MirrorSettings> before = MirrorSettings.of(image);

@@ -18,9 +18,9 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfig
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of {@link MirrorProtocol#STATUS}. Lag is measured when it is asked for, from the source's end to what consumers can read here. */
+/** The rows of {@link MirrorProtocol#STATUS}. Each request measures the lag, from the source's end offset to the high watermark here. */
 record MirrorStatus(OwnCluster own) {
-    /** The resource by which the controller's node asks another one for the problems of its partitions. */
+    /** The name of the resource with which the controller's node asks another node for the problems of its partitions. */
     static final String PROBLEMS = "problems";
 
     private static final String ABORT_PENDING =
@@ -51,7 +51,7 @@ record MirrorStatus(OwnCluster own) {
         });
     }
 
-    /** @param failure of this request's own call to the source, which is newer than the last round; null if it succeeded */
+    /** @param failure the failure of this request's own call to the source, which is newer than the last round; null if it succeeded */
     private static List<Map.Entry<String, String>> noteRows(MirrorRounds mirror, @Nullable Throwable failure) {
         List<String> lines = new ArrayList<>(mirror.notes().lines());
         int problems = mirror.notes().problems().size();
@@ -75,7 +75,7 @@ record MirrorStatus(OwnCluster own) {
         return marks.awaitsAbort(topic) ? Optional.of(ABORT_PENDING) : Optional.empty();
     }
 
-    /** Only of topics of which both sides have returned all ends. */
+    /** Returns the lags of the topics for which both clusters have returned all end offsets. */
     private Future<Map<String, Long>> lags(SourceCluster source) {
         List<TopicImage> following = own.following();
         return source.topics(following.stream().map(TopicImage::name).toList())
@@ -98,7 +98,7 @@ record MirrorStatus(OwnCluster own) {
                         }));
     }
 
-    /** A node that does not respond shows as an unknown lag of its topics. */
+    /** Collects the problems of all leaders. If a node does not respond, its topics show an unknown lag instead. */
     Future<?> askNodes(Map<String, String> problems) {
         DescribeConfigsRequestData request = new DescribeConfigsRequestData()
                 .setResources(List.of(new DescribeConfigsResource()

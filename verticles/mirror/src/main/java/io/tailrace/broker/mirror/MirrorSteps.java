@@ -8,35 +8,35 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.Function;
 
-/** Ways to join the asynchronous steps of a mirror, and to name what they concern. */
+/** Runs the asynchronous steps of a mirror, and formats names for its reports. */
 final class MirrorSteps {
     private static final int MAX_IN_FLIGHT = 32;
-    private static final int FEW_NAMES = 10;
+    private static final int SHORT_LIST_NAMES = 10;
     private static final int MAX_NAME_LENGTH = 250;
     private static final int MAX_LIST_LENGTH = 3_000;
 
     private MirrorSteps() {}
 
-    /** Runs the step for all items, a few at a time; the results are in the items' order. Ends after the first portion with a failure. */
+    /** Runs the step for all items, a few at a time; the results are in the items' order. Stops after the first batch with a failure. */
     static <T, R> Future<List<R>> each(Collection<T> items, Function<T, Future<R>> step) {
         List<T> all = List.copyOf(items);
         List<R> results = new ArrayList<>();
         Future<?> done = Future.succeededFuture();
         for (int from = 0; from < all.size(); from += MAX_IN_FLIGHT) {
-            List<T> portion = all.subList(from, Math.min(all.size(), from + MAX_IN_FLIGHT));
-            done = done.compose(before -> Future.join(portion.stream().map(step).toList()))
+            List<T> batch = all.subList(from, Math.min(all.size(), from + MAX_IN_FLIGHT));
+            done = done.compose(before -> Future.join(batch.stream().map(step).toList()))
                     .map(joined -> results.addAll(joined.list()));
         }
         return done.map(results);
     }
 
     /** Returns the first ten names in order, and the number of the others. */
-    static String some(Collection<?> names) {
-        return list(names, FEW_NAMES);
+    static String shortList(Collection<?> names) {
+        return list(names, SHORT_LIST_NAMES);
     }
 
-    /** Like {@link #some}, but returns as many names as fit into a few lines. */
-    static String many(Collection<?> names) {
+    /** Like {@link #shortList}, but returns as many names as fit into a few lines. */
+    static String longList(Collection<?> names) {
         return list(names, names.size());
     }
 
@@ -54,7 +54,7 @@ final class MirrorSteps {
         return text + (listed < sorted.size() ? " and " + (sorted.size() - listed) + " more" : "");
     }
 
-    /** Such as "1 topic" and "2 topics". */
+    /** Formats a count, such as "1 topic" or "2 topics". */
     static String count(long number, String thing) {
         return number + " " + thing + (number == 1 ? "" : "s");
     }

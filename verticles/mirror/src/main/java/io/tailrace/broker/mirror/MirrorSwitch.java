@@ -85,7 +85,7 @@ final class MirrorSwitch {
     }
 
     private static Event failed(Throwable failure) {
-        boolean isRetriable = MirrorException.isPassing(failure);
+        boolean isRetriable = MirrorException.isRetriable(failure);
         if (!isRetriable && !(failure instanceof MirrorException || failure instanceof KafkaException)) {
             LOG.warn("a step of the switch failed", failure);
         }
@@ -174,7 +174,7 @@ final class MirrorSwitch {
         for (Halt halt : Halt.values()) {
             List<String> topics = halted(halt, problemsOfLeaders);
             if (!topics.isEmpty()) {
-                sentences.add(MirrorSteps.many(topics) + ": " + halt.message());
+                sentences.add(MirrorSteps.longList(topics) + ": " + halt.message());
             }
         }
         return sentences;
@@ -249,7 +249,7 @@ final class MirrorSwitch {
             List<String> created = new TopicCopy(source(), own).uncopied(topics);
             if (command.topics().isEmpty() && !created.isEmpty()) {
                 obstacles.add("Topics were created at the source during the switch; run it again: "
-                        + MirrorSteps.many(created) + ".");
+                        + MirrorSteps.longList(created) + ".");
             }
             int epoch = topics.leaders(copies).values().stream()
                     .mapToInt(MirrorSide.Leader::epoch)

@@ -34,10 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The mirror on one node: starts and ends its parts as the metadata changes, and passes requests to the controller's node. Without a mirror it has no timer
+ * The mirror on one node: starts and stops its parts as the metadata changes, and passes requests to the controller's node. Without a
+ * mirror it has no timer
  * or connection.
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class NodeMirror implements CommandConfigsApi.Resource {
     static final int DESCRIBE_VERSION = 4;
@@ -55,7 +56,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
     private final OwnCluster own;
     private final MeterRegistry registry;
     private final MirrorCommands commands;
-    private final AtomicBoolean isLookScheduled = new AtomicBoolean();
+    private final AtomicBoolean isReconcileScheduled = new AtomicBoolean();
     private volatile @Nullable Running running;
     private volatile boolean isClosed;
     private volatile @Nullable MirrorMeters meters;
@@ -69,12 +70,12 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         this.commands = new MirrorCommands(vertx, own, this::rounds);
     }
 
-    /** It runs until Vert.x closes. */
+    /** Starts the mirror, which runs until Vert.x closes. */
     public static NodeMirror start(Vertx vertx, Bus bus, OwnCluster own, MeterRegistry registry) {
         NodeMirror mirror = new NodeMirror(vertx, bus, own, registry);
         mirror.vertx.addCloseHook(closed -> mirror.context.runOnContext(now -> {
             mirror.isClosed = true;
-            mirror.look();
+            mirror.reconcile();
             closed.succeed();
         }));
         // An alert depends on this series, so it exists without a mirror too.
@@ -98,17 +99,17 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
     }
 
     private void onImage(ClusterImage image) {
-        boolean matters =
+        boolean isRelevant =
                 running != null || !image.configs(MirrorState.SETTINGS).isEmpty();
-        if (matters && !isClosed && isLookScheduled.compareAndSet(false, true)) {
+        if (isRelevant && !isClosed && isReconcileScheduled.compareAndSet(false, true)) {
             context.runOnContext(now -> {
-                isLookScheduled.set(false);
-                look();
+                isReconcileScheduled.set(false);
+                reconcile();
             });
         }
     }
 
-    private void look() {
+    private void reconcile() {
         Optional<MirrorSettings> settings = isClosed ? Optional.empty() : MirrorSettings.of(own.image());
         Running before = running;
         if (before != null && !settings.equals(Optional.of(before.source().settings()))) {
@@ -126,7 +127,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
                     new RecordCopier(vertx, bus, source, own, known),
                     new MirrorRounds(source, own),
                     vertx.setPeriodic(ROUND_MS, due -> commands.round()));
-            onImage(own.image()); // one may have come that did not matter yet
+            onImage(own.image()); // an image may have been ignored before running was set
         }
         Running now = running;
         if (now != null) {
@@ -135,7 +136,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
     }
 
     private Optional<MirrorRounds> rounds() {
-        look();
+        reconcile();
         return Optional.ofNullable(running).map(Running::rounds);
     }
 
@@ -154,11 +155,11 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
             described = onContext(
                     () -> Future.succeededFuture(CommandConfigsApi.described(request, Outcome.ok(), problems())));
         } else if (MirrorSettings.of(own.image()).isEmpty()) {
-            described = onContext(status); // every open console asks
+            described = onContext(status); // every open console polls this, so it stays on this node
         } else {
             described = atController(request, DESCRIBE_VERSION, isFromNode, status);
         }
-        return described.otherwise(failure -> CommandConfigsApi.described(request, refusal(failure), List.of()));
+        return described.otherwise(failure -> CommandConfigsApi.described(request, toOutcome(failure), List.of()));
     }
 
     private List<Map.Entry<String, String>> problems() {
@@ -177,7 +178,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
                                         MirrorCommand.parse(command.resourceName(), arguments, request.validateOnly()))
                                 .map(report -> CommandConfigsApi.reported(
                                         request, new Outcome(Errors.NONE, String.join("\n", report)))))
-                .otherwise(failure -> CommandConfigsApi.reported(request, refusal(failure)));
+                .otherwise(failure -> CommandConfigsApi.reported(request, toOutcome(failure)));
     }
 
     private <R extends ApiMessage> Future<R> atController(
@@ -201,7 +202,7 @@ public final class NodeMirror implements CommandConfigsApi.Resource {
         return result.future();
     }
 
-    private static Outcome refusal(Throwable failure) {
+    private static Outcome toOutcome(Throwable failure) {
         if (!(failure instanceof MirrorException
                 || failure instanceof KafkaException
                 || failure instanceof IOException)) {

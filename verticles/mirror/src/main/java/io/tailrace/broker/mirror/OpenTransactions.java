@@ -22,7 +22,10 @@ import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMar
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Ends the transactions that the source's producers have left open. The source does it if it can: only its coordinator knows which were committed. */
+/**
+ * Ends the transactions that the source's producers have left open. The source ends them if possible, because only its coordinator knows
+ * which were committed.
+ */
 final class OpenTransactions {
     private static final String ONGOING = "Ongoing";
     private static final List<String> UNFINISHED =
@@ -37,7 +40,7 @@ final class OpenTransactions {
 
     private OpenTransactions() {}
 
-    /** Those that touch these topics, as far as the login may see them. None before Kafka 3.0, where they time out. */
+    /** Returns the unfinished transactions in these topics that the login may see. Returns none before Kafka 3.0, which cannot list them. */
     static Future<List<Unfinished>> find(SourceCluster source, List<Integer> brokers, Set<String> topics) {
         return MirrorSteps.each(brokers, broker -> find(source, broker))
                 .map(all -> all.stream()
@@ -84,7 +87,7 @@ final class OpenTransactions {
                 });
     }
 
-    /** Writes abort markers for the source's producers into a switched partition. Fails, as passing, until it finds none open. */
+    /** Writes abort markers for the source's producers into a switched partition. Fails with a retriable error until it finds no open transaction. */
     static Future<Void> abortHere(OwnCluster own, TopicPartition partition, int leader) {
         DescribeProducersRequestData request = new DescribeProducersRequestData();
         request.topics()
@@ -104,7 +107,7 @@ final class OpenTransactions {
                     ? Future.succeededFuture()
                     : own.ask(leader, new WriteTxnMarkersRequestData().setMarkers(markers), 1)
                             .compose(written -> Future.failedFuture(
-                                    MirrorException.passing(partition + " has an open transaction of the source.")));
+                                    MirrorException.retriable(partition + " has an open transaction of the source.")));
         });
     }
 

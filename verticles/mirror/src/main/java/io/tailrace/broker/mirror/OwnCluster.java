@@ -29,7 +29,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** This cluster, as the mirror on one of its nodes reaches it. */
+/** Gives the mirror access to the cluster in which it runs. */
 public final class OwnCluster implements MirrorSide {
     private static final long CONTROLLER_TIMEOUT_MS = 10_000;
 
@@ -43,7 +43,7 @@ public final class OwnCluster implements MirrorSide {
     private final CoordinatorTopics coordinators;
     private final LoginSeal seal;
 
-    /** @param secret that all nodes know; empty if there is none */
+    /** @param secret the secret that all nodes share; empty if there is none */
     public OwnCluster(
             NodeProperties node,
             MetadataView metadata,
@@ -79,7 +79,7 @@ public final class OwnCluster implements MirrorSide {
         return image().controllerId() == nodeId();
     }
 
-    /** What a topic without settings of its own has here. */
+    /** Returns the default settings of a topic in this cluster. */
     Map<String, String> topicDefaults() {
         Map<String, String> defaults = new HashMap<>();
         ConfigDescriptions.topic(node.layers(image()), Map.of())
@@ -87,7 +87,7 @@ public final class OwnCluster implements MirrorSide {
         return defaults;
     }
 
-    /** The topics that a mirror has created, by name. */
+    /** Returns the topics that a mirror has created, sorted by name. */
     List<TopicImage> copies() {
         return image().topics().values().stream()
                 .filter(topic ->
@@ -96,12 +96,12 @@ public final class OwnCluster implements MirrorSide {
                 .toList();
     }
 
-    /** Those of {@link #copies} that are not switched. */
+    /** Returns the {@link #copies} that are not switched. */
     List<TopicImage> following() {
         return copies().stream().filter(MirrorState::follows).toList();
     }
 
-    /** The current leaders of these topics. */
+    /** Returns the current leaders of these topics. */
     Map<TopicPartition, Leader> leaders(Collection<TopicImage> topics) {
         Map<TopicPartition, Leader> leaders = new HashMap<>();
         ClusterImage image = image();
@@ -116,8 +116,8 @@ public final class OwnCluster implements MirrorSide {
     public <R extends ApiMessage> Future<R> ask(int to, ApiMessage request, int version) {
         return nodes.ask(to, (short) version, request)
                 .map(response -> (R) response)
-                .recover(lost -> Future.failedFuture(
-                        MirrorException.passing("Node " + to + " does not respond: " + MirrorException.reason(lost))));
+                .recover(lost -> Future.failedFuture(MirrorException.retriable(
+                        "Node " + to + " does not respond: " + MirrorException.reason(lost))));
     }
 
     @Override
@@ -132,12 +132,15 @@ public final class OwnCluster implements MirrorSide {
                             .leader())
                     .orElse(PartitionImage.NO_LEADER);
             return leader == PartitionImage.NO_LEADER
-                    ? Future.failedFuture(MirrorException.passing("Group " + group + " has no coordinator here."))
+                    ? Future.failedFuture(MirrorException.retriable("Group " + group + " has no coordinator here."))
                     : ask(leader, request, version);
         });
     }
 
-    /** A producer from the source may write in its transaction without looking for a coordinator. It would wait for one forever. */
+    /**
+     * Creates the coordinators' topic. A producer from the source may continue its transaction without a FindCoordinator request, and would
+     * otherwise wait forever.
+     */
     Future<?> startTransactionCoordinators() {
         return coordinators.find(Topic.TRANSACTION_STATE_TOPIC_NAME);
     }
@@ -212,7 +215,7 @@ public final class OwnCluster implements MirrorSide {
             case ControllerReply.PartitionsCreated it ->
                 it.topics().stream().map(ControllerReply.TopicOutcome::outcome);
             case ControllerReply.ConfigsAltered it -> it.targets().stream().map(ControllerReply.ConfigOutcome::outcome);
-            default -> throw new IllegalStateException("the mirror sends no request with the reply " + reply);
+            default -> throw new IllegalStateException("unexpected reply from the controller: " + reply);
         };
     }
 }

@@ -22,26 +22,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the records of the mirrored partitions that this node leads. Followers get them as they get any others.
+ * Copies the records of the mirrored partitions that this node leads. Followers replicate them like any other records.
  *
  * <p>A partition is first <em>located</em>: the source names its leader, and the shard the log's end. A {@link SourceFetcher} then copies it until any error
  * sends it back to be located again. A new leader continues where its log ends, unless the metadata has a {@link Halt} for the partition.
  */
 final class RecordCopier {
     private static final Logger LOG = LoggerFactory.getLogger(RecordCopier.class);
-    private static final long SHORT_PAUSE_MS = 50;
-    private static final long LONG_PAUSE_MS = 1_000;
+    private static final long MIN_BACKOFF_MS = 50;
+    private static final long MAX_BACKOFF_MS = 1_000;
 
     /** Each failure to store a mark is logged, and it lasts as long as the controller runs an earlier release. */
     private static final long STORE_BACKOFF_MS = 5_000;
 
-    /** Elections on either side take less. */
-    private static final long WORTH_A_WARNING_MS = 5_000;
+    /** A failure is logged after this time, which is longer than an election in either cluster. */
+    private static final long WARN_AFTER_MS = 5_000;
 
     /** Limits the log lines of one check. The status has all problems. */
     private static final int MAX_WARNINGS = 10;
 
-    /** So that few elections at the source need a change here. */
+    /** Epochs are raised this far above the source's, so that most elections there need no change here. */
     private static final int EPOCHS_AHEAD = 100;
 
     private final Vertx vertx;
@@ -86,19 +86,19 @@ final class RecordCopier {
             }
         }
         partitions = led;
-        warn();
-        proceed();
+        logProblems();
+        startPendingWork();
     }
 
     void close() {
         isClosed = true;
         partitions = Map.of();
-        meters.show(partitions.values());
+        meters.update(partitions.values());
     }
 
-    /** A problem of each topic that has had one for longer than an election takes. */
+    /** Returns one problem for each topic that has been failing for longer than an election takes. */
     Map<String, String> problems() {
-        return problems(LONG_PAUSE_MS);
+        return problems(MAX_BACKOFF_MS);
     }
 
     private Map<String, String> problems(long forMs) {
@@ -110,12 +110,12 @@ final class RecordCopier {
         return byTopic;
     }
 
-    /** Starts all that can run and does not. */
-    private void proceed() {
+    /** Starts the fetches, lookups and metadata changes that are due and not yet running. */
+    private void startPendingWork() {
         if (isClosed) {
             return;
         }
-        meters.show(partitions.values());
+        meters.update(partitions.values());
         storeMarks();
         partitions.values().stream()
                 .filter(it -> it.isLocated && !fetching.contains(it.sourceLeader.node()))
@@ -124,13 +124,13 @@ final class RecordCopier {
         List<CopiedPartition> waiting = unlocated();
         if (!isLocating && !waiting.isEmpty()) {
             isLocating = true;
-            boolean isStuck = waiting.stream().allMatch(it -> it.hasFailedFor(LONG_PAUSE_MS));
-            vertx.timer(isStuck ? LONG_PAUSE_MS : SHORT_PAUSE_MS)
+            boolean isStuck = waiting.stream().allMatch(it -> it.hasFailedFor(MAX_BACKOFF_MS));
+            vertx.timer(isStuck ? MAX_BACKOFF_MS : MIN_BACKOFF_MS)
                     .compose(paused -> locate(unlocated()))
                     .onComplete(done -> {
                         isLocating = false;
-                        warn();
-                        proceed();
+                        logProblems();
+                        startPendingWork();
                     });
         }
     }
@@ -146,44 +146,44 @@ final class RecordCopier {
             if (value != null) {
                 marks.put(MirrorMarks.haltKey(it.key.topicId(), it.key.partition()), value);
             }
-            if (it.hasFailedFor(LONG_PAUSE_MS) && it.hasUnstoredLag()) {
+            if (it.hasFailedFor(MAX_BACKOFF_MS) && it.hasUnstoredLag()) {
                 marks.put(MirrorMarks.sourceEndKey(it.key.topicId(), it.key.partition()), Long.toString(it.sourceEnd));
             }
         }
         if (!marks.isEmpty()) {
             isStoring = true;
-            warn();
+            logProblems();
             own.mark(marks)
                     .onFailure(failure -> LOG.warn(
                             "the mirror cannot store the state of its partitions, and retries: {}",
                             MirrorException.reason(failure)))
-                    .transform(stored -> vertx.timer(stored.succeeded() ? SHORT_PAUSE_MS : STORE_BACKOFF_MS))
+                    .transform(stored -> vertx.timer(stored.succeeded() ? MIN_BACKOFF_MS : STORE_BACKOFF_MS))
                     .onComplete(paused -> {
                         isStoring = false;
-                        proceed();
+                        startPendingWork();
                     });
         }
     }
 
     private List<CopiedPartition> unlocated() {
         return partitions.values().stream()
-                .filter(it -> !it.isLocated && !it.isFetched && !it.isHalted())
+                .filter(it -> !it.isLocated && !it.isFetchInFlight && !it.isHalted())
                 .toList();
     }
 
     private void fetch(int broker, List<CopiedPartition> some) {
         fetching.add(broker);
-        some.forEach(it -> it.isFetched = true);
+        some.forEach(it -> it.isFetchInFlight = true);
         fetchers.computeIfAbsent(broker, first -> new SourceFetcher(vertx, bus, source, own, meters, broker))
                 .copy(some)
                 .onComplete(done -> vertx.runOnContext(next -> {
-                    some.forEach(it -> it.isFetched = false);
+                    some.forEach(it -> it.isFetchInFlight = false);
                     fetching.remove(broker);
-                    proceed();
+                    startPendingWork();
                 }));
     }
 
-    /** Asks for the source's topic first: no log is cut for a topic that has replaced the original. */
+    /** Asks for the source's topic first: no log may be truncated for a topic that has replaced the original. */
     private Future<?> locate(List<CopiedPartition> waiting) {
         return source.topics(waiting.stream().map(it -> it.key.topic()).collect(Collectors.toSet()))
                 .compose(topics -> {
@@ -192,7 +192,7 @@ final class RecordCopier {
                             .compose(raised -> CopiedPartition.align(bus, found, it -> -1))
                             .compose(aligned -> findRanges(
                                     found.stream().filter(it -> it.isOutOfRange).toList()))
-                            .onSuccess(done -> found.forEach(it -> it.isLocated = it.mayBeFetched()));
+                            .onSuccess(done -> found.forEach(it -> it.isLocated = it.isFetchable()));
                 })
                 .onFailure(failure ->
                         waiting.forEach(it -> it.fail("Cannot reach the source: " + MirrorException.reason(failure))));
@@ -208,7 +208,7 @@ final class RecordCopier {
                 if (leader == null || leader.node() < 0) {
                     throw new MirrorException(it.key.topicPartition() + " has no leader at the source.");
                 }
-                it.foundAt(topics.original(it.topic).topicId(), leader);
+                it.onLeaderFound(topics.original(it.topic).topicId(), leader);
                 found.add(it);
             } catch (MirrorException missing) {
                 it.fail(MirrorException.reason(missing));
@@ -236,13 +236,13 @@ final class RecordCopier {
                             Long start = starts.known().get(it.key.topicPartition());
                             Long end = ends.known().get(it.key.topicPartition());
                             if (start != null && end != null) {
-                                it.sourceHas(start, end);
+                                it.onSourceRange(start, end);
                             }
                         })));
     }
 
-    private void warn() {
-        Map<String, String> problems = problems(WORTH_A_WARNING_MS);
+    private void logProblems() {
+        Map<String, String> problems = problems(WARN_AFTER_MS);
         problems.entrySet().stream()
                 .filter(it -> !it.getValue().equals(warned.get(it.getKey())))
                 .collect(Collectors.groupingBy(
@@ -250,7 +250,8 @@ final class RecordCopier {
                 .entrySet()
                 .stream()
                 .limit(MAX_WARNINGS)
-                .forEach(it -> LOG.warn("the mirror cannot copy {}: {}", MirrorSteps.some(it.getValue()), it.getKey()));
+                .forEach(it ->
+                        LOG.warn("the mirror cannot copy {}: {}", MirrorSteps.shortList(it.getValue()), it.getKey()));
         warned = problems;
     }
 }

@@ -22,7 +22,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  */
 record SourceBatches(
         ByteBuffer bytes, long firstOffset, long endOffset, int lastEpoch, long highestProducerId, boolean hasGap) {
-    /** Whether {@link #of} has to decompress and rewrite records of Kafka before 0.11. */
+    /** Returns true if {@link #of} must decompress and convert records of Kafka before 0.11. */
     static boolean hasOldFormat(MemoryRecords records) {
         for (RecordBatch batch : records.batches()) {
             if (batch.magic() < RecordBatch.MAGIC_VALUE_V2) {
@@ -33,10 +33,10 @@ record SourceBatches(
     }
 
     /**
-     * Empty if there is no whole batch.
+     * Returns the whole batches of a fetch, or empty if there is none.
      *
-     * @param fromOffset that was fetched
-     * @param epochBefore of the log's last batch, or -1. Replicas compare epochs, so a batch without one, or with a lower one, gets this
+     * @param fromOffset the fetch offset
+     * @param epochBefore the leader epoch of the log's last batch, or -1. Replicas compare epochs, so it replaces a missing or lower one
      */
     static Optional<SourceBatches> of(MemoryRecords records, long fromOffset, int epochBefore) {
         ByteBuffer bytes = hasOldFormat(records) ? converted(records, fromOffset) : records.buffer();
@@ -62,7 +62,7 @@ record SourceBatches(
                         bytes.duplicate().limit(limit).slice(), first, end, epoch, producerId, hasGap));
     }
 
-    /** One new batch for each old one, so that every node that converts them gets the same batches. */
+    /** Converts each old batch to one new batch, so that the result is the same on every node. */
     private static ByteBuffer converted(MemoryRecords records, long fromOffset) {
         List<ByteBuffer> batches = new ArrayList<>();
         int position = 0;

@@ -34,7 +34,7 @@ final class SourceCluster implements MirrorSide {
     private @Nullable Future<KafkaRequests> requests;
     private boolean isClosed;
 
-    /** The broker that has returned metadata last. */
+    /** The broker that last returned metadata. */
     private SocketAddress contact;
 
     SourceCluster(Vertx vertx, MirrorSettings settings, LoginSeal seal) {
@@ -56,7 +56,7 @@ final class SourceCluster implements MirrorSide {
     public <R extends ApiMessage> Future<R> ask(int node, ApiMessage request, int version) {
         SocketAddress address = brokers.get(node);
         return address == null
-                ? Future.failedFuture(MirrorException.passing("Broker " + node + " of the source is down."))
+                ? Future.failedFuture(MirrorException.retriable("Broker " + node + " of the source is down."))
                 : ask(address, request, version);
     }
 
@@ -76,7 +76,7 @@ final class SourceCluster implements MirrorSide {
         return requests.compose(it -> it.ask(address, request, version));
     }
 
-    /** The metadata of these topics, or of all for null, from the first broker that responds. */
+    /** Returns the metadata of these topics, or of all for null, from the first broker that responds. */
     Future<SourceTopics> topics(@Nullable Collection<String> names) {
         MetadataRequestData request = new MetadataRequestData()
                 .setAllowAutoTopicCreation(false)
@@ -90,7 +90,7 @@ final class SourceCluster implements MirrorSide {
         others.addAll(brokers.values());
         others.remove(contact);
         return topics(contact, request).recover(first -> {
-            // Each of them may take a timeout, so they are asked side by side, and for no topic.
+            // Each broker may time out, so they are probed in parallel, with a request for no topics.
             MetadataRequestData probe = request.duplicate().setTopics(List.of());
             List<Future<SourceTopics>> probes =
                     others.stream().map(other -> topics(other, probe)).toList();
@@ -105,7 +105,7 @@ final class SourceCluster implements MirrorSide {
             String clusterId = Objects.requireNonNullElse(response.clusterId(), "");
             // This cluster may have taken over the source's addresses.
             if (!settings.clusterId().orElse(clusterId).equals(clusterId)) {
-                throw new MirrorException(broker + " belongs to another cluster than the source now.");
+                throw new MirrorException(broker + " now belongs to a different cluster than the source.");
             }
             contact = broker;
             brokers.clear();

@@ -33,19 +33,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies from one broker of the source: a fetch as a consumer sends it, then an append that waits for all replicas in sync.
+ * Copies from one broker of the source: fetches like a consumer, and then appends with {@code acks=all}.
  *
  * <p>One response is in memory at a time, and the mirror is never faster than this cluster's followers.
  */
 final class SourceFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final int MAX_BYTES = 4 << 20;
-    /** For the responses of all brokers together. */
-    private static final int HEAP_BYTES = 16 << 20;
+    /** Limits the responses of all brokers together. */
+    private static final int MAX_TOTAL_BYTES = 16 << 20;
 
     private static final int MAX_WAIT_MS = 500;
     private static final long REPLICATION_TIMEOUT_MS = 5_000;
-    private static final int LAST_WITH_NAMES = 12;
+    private static final int LAST_VERSION_WITH_NAMES = 12;
     private static final short ACKS_ALL = -1;
 
     private final Vertx vertx;
@@ -70,22 +70,24 @@ final class SourceFetcher {
         this.broker = broker;
     }
 
-    /** One round. Never fails: partitions with a problem are not located afterwards. */
+    /** Fetches and appends once. The future never fails; a partition with a problem must be located again. */
     Future<Void> copy(List<CopiedPartition> partitions) {
         rounds++;
         sentAtMs = System.currentTimeMillis();
-        return fetch(partitions).compose(response -> take(partitions, response)).recover(failure -> {
-            partitions.forEach(it -> it.fail(
-                    "Cannot copy from broker " + broker + " of the source: " + MirrorException.reason(failure)));
-            return Future.succeededFuture();
-        });
+        return fetch(partitions)
+                .compose(response -> onResponse(partitions, response))
+                .recover(failure -> {
+                    partitions.forEach(it -> it.fail("Cannot copy from broker " + broker + " of the source: "
+                            + MirrorException.reason(failure)));
+                    return Future.succeededFuture();
+                });
     }
 
     private Future<FetchResponseData> fetch(List<CopiedPartition> partitions) {
-        int maxBytes = Math.min(MAX_BYTES, HEAP_BYTES / Math.max(1, source.brokerCount()));
+        int maxBytes = Math.min(MAX_BYTES, MAX_TOTAL_BYTES / Math.max(1, source.brokerCount()));
         List<FetchTopic> topics = new ArrayList<>();
         for (CopiedPartition it : partitions.stream()
-                .sorted(Comparator.comparingLong(it -> it.servedAt))
+                .sorted(Comparator.comparingLong(it -> it.lastServedRound))
                 .toList()) {
             if (topics.isEmpty() || !topics.getLast().topic().equals(it.key.topic())) {
                 topics.add(new FetchTopic().setTopic(it.key.topic()).setTopicId(it.sourceId));
@@ -105,7 +107,8 @@ final class SourceFetcher {
                 .setMinBytes(1)
                 .setMaxBytes(maxBytes)
                 .setTopics(topics);
-        return source.<FetchResponseData>ask(broker, request, hasIds ? LAST_WITH_NAMES + 1 : LAST_WITH_NAMES)
+        return source.<FetchResponseData>ask(
+                        broker, request, hasIds ? LAST_VERSION_WITH_NAMES + 1 : LAST_VERSION_WITH_NAMES)
                 .recover(failure -> {
                     if (failure instanceof UnsupportedVersionException && comparesEpochs) {
                         comparesEpochs = false;
@@ -115,7 +118,7 @@ final class SourceFetcher {
                 });
     }
 
-    private Future<Void> take(List<CopiedPartition> partitions, FetchResponseData response) {
+    private Future<Void> onResponse(List<CopiedPartition> partitions, FetchResponseData response) {
         MirrorException.check("Fetch", response.errorCode(), null);
         meters.throttled(response.throttleTimeMs());
         Map<List<?>, PartitionData> found = new HashMap<>();
@@ -150,8 +153,9 @@ final class SourceFetcher {
                 .onSuccess(raised -> served.keySet().forEach(it -> checkTombstones(it, batches.get(it))))
                 .compose(raised -> followStarts(served, batches))
                 .compose(aligned -> append(batches))
-                .onSuccess(appended ->
-                        served.keySet().stream().filter(it -> it.isLocated).forEach(it -> it.succeeded(sentAtMs)))
+                .onSuccess(appended -> served.keySet().stream()
+                        .filter(it -> it.isLocated)
+                        .forEach(it -> it.onFetchSucceeded(sentAtMs)))
                 .mapEmpty();
     }
 
@@ -161,7 +165,7 @@ final class SourceFetcher {
             partition.isOutOfRange = error == Errors.OFFSET_OUT_OF_RANGE;
             partition.fail("The source rejects the fetch: " + error.message());
         } else if (data.divergingEpoch().endOffset() >= 0) {
-            partition.sourceDiverges(new EpochEnd(
+            partition.onDivergence(new EpochEnd(
                     data.divergingEpoch().epoch(), data.divergingEpoch().endOffset()));
         } else {
             partition.sourceEnd = data.highWatermark();
@@ -179,7 +183,7 @@ final class SourceFetcher {
                 || !records.batches().iterator().hasNext()) {
             return;
         }
-        partition.servedAt = rounds;
+        partition.lastServedRound = rounds;
         if (SourceBatches.hasOldFormat(records)) {
             partition.unverifiedBatch = null;
             return;
@@ -194,7 +198,7 @@ final class SourceFetcher {
         boolean isOnlyLastBatch =
                 comparesEpochs && partition.comparesEpoch && theirs.partitionLeaderEpoch() > partition.lastEpoch;
         long commonStart = Math.min(partition.startOffset, Math.max(0, data.logStartOffset()));
-        partition.sourceDiverges(new EpochEnd(-1, isOnlyLastBatch ? ours.baseOffset() : commonStart));
+        partition.onDivergence(new EpochEnd(-1, isOnlyLastBatch ? ours.baseOffset() : commonStart));
     }
 
     private Future<Optional<SourceBatches>> prepare(CopiedPartition partition, MemoryRecords records) {
@@ -234,7 +238,7 @@ final class SourceFetcher {
                 : Future.succeededFuture();
     }
 
-    /** Deletes what the source has deleted. A log that skips ahead restarts at a whole batch, also if the source starts inside it. */
+    /** Advances log start offsets to the source's. A log that skips ahead restarts at a whole batch, even if the source starts inside it. */
     private Future<?> followStarts(
             Map<CopiedPartition, PartitionData> served, Map<CopiedPartition, SourceBatches> batches) {
         Map<CopiedPartition, Long> starts = new HashMap<>();
@@ -260,7 +264,7 @@ final class SourceFetcher {
         ShardSplit<Append.Part, Map.Entry<CopiedPartition, SourceBatches>> split = new ShardSplit<>(bus);
         batches.forEach((it, some) -> {
             if (it.isLocated) {
-                it.servedAt = rounds;
+                it.lastServedRound = rounds;
                 split.add(
                         it.key,
                         new Append.Part(it.key, it.leaderEpoch, some.bytes().duplicate()),
@@ -271,11 +275,11 @@ final class SourceFetcher {
         return split.ask(
                 parts -> new Append(Append.Origin.MIRROR, ACKS_ALL, deadlineMs, parts),
                 Append.Reply::results,
-                (sent, result) -> appended(sent.getKey(), sent.getValue(), result),
-                (sent, error) -> sent.getKey().failHere(error));
+                (sent, result) -> onAppended(sent.getKey(), sent.getValue(), result),
+                (sent, error) -> sent.getKey().failLocally(error));
     }
 
-    private void appended(CopiedPartition partition, SourceBatches batches, Append.Result result) {
+    private void onAppended(CopiedPartition partition, SourceBatches batches, Append.Result result) {
         if (result.error() == Errors.NONE) {
             partition.endOffset = batches.endOffset();
             partition.lastEpoch = batches.lastEpoch();
@@ -284,7 +288,7 @@ final class SourceFetcher {
         } else if (result.message() != null) {
             partition.fail("This cluster rejects the source's records: " + result.message());
         } else {
-            partition.failHere(result.error());
+            partition.failLocally(result.error());
         }
     }
 }

@@ -26,7 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * A group of the source, with its offsets in some topics.
  *
- * @param topics all in which it has offsets
+ * @param topics all topics in which it has offsets
  */
 record SourceGroup(
         String id,
@@ -71,7 +71,7 @@ record SourceGroup(
                 .flatMap(topic -> topic.partitions().stream())
                 .anyMatch(partition -> partition.leaderId() < 0);
         if (lacksCoordinator) {
-            return Future.failedFuture(MirrorException.passing("Some groups of the source have no coordinator."));
+            return Future.failedFuture(MirrorException.retriable("Some groups of the source have no coordinator."));
         }
         Set<Key> unlisted = new HashSet<>(expected);
         Future<List<List<Optional<SourceGroup>>>> listed = MirrorSteps.each(
@@ -149,7 +149,7 @@ record SourceGroup(
         return isDenied;
     }
 
-    /** The committed offsets in these topics; throws if the response has an error. */
+    /** Returns the committed offsets in these topics; throws if the response has an error. */
     static Map<TopicPartition, OffsetFetchResponsePartition> offsets(
             String group, OffsetFetchResponseData response, Set<String> names) {
         if (response.errorCode() != Errors.GROUP_ID_NOT_FOUND.code()) {

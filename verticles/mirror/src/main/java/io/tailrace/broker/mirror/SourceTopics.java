@@ -13,12 +13,12 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The source's metadata at one moment. */
 record SourceTopics(String clusterId, List<Integer> brokers, Map<String, MetadataResponseTopic> byName) {
-    /** As {@link MirrorState#source()} has it. */
+    /** Returns the topic's identity in the form of {@link MirrorState#source()}. */
     String identity(MetadataResponseTopic topic) {
         return MirrorState.source(clusterId, topic.topicId());
     }
 
-    /** The topic that {@code copy} was made from; throws if the source does not have it. */
+    /** Returns the topic that {@code copy} was made from; throws if the source does not have it. */
     MetadataResponseTopic original(TopicImage copy) {
         MetadataResponseTopic topic = byName.get(copy.name());
         if (topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
@@ -46,7 +46,7 @@ record SourceTopics(String clusterId, List<Integer> brokers, Map<String, Metadat
         return all;
     }
 
-    /** The leaders of the topic that {@code copy} was made from; throws as {@link #original} does. */
+    /** Returns the leaders of the topic that {@code copy} was made from; throws as {@link #original} does. */
     Map<TopicPartition, MirrorSide.Leader> leaders(TopicImage copy) {
         return original(copy).partitions().stream()
                 .collect(Collectors.toMap(

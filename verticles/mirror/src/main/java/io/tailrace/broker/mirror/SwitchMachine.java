@@ -190,7 +190,8 @@ final class SwitchMachine {
                 .map(Map.Entry::getKey)
                 .toList();
         if (!committing.isEmpty()) {
-            obstacles.add("Groups still commit at the source; stop them first: " + MirrorSteps.some(committing) + ".");
+            obstacles.add(
+                    "Groups still commit at the source; stop them first: " + MirrorSteps.shortList(committing) + ".");
         }
         sample = second;
         return command.isDryRun() ? enter(State.ESTIMATING) : unlessObstructed(enter(State.ABORTING_AT_SOURCE));
@@ -258,13 +259,14 @@ final class SwitchMachine {
     private Effect await(Set<String> waiting, String sentence, State next, long nowMs) {
         return waiting.isEmpty()
                 ? enter(next)
-                : onFailure(new Event.Failed(sentence + ": " + MirrorSteps.some(waiting), true), nowMs);
+                : onFailure(new Event.Failed(sentence + ": " + MirrorSteps.shortList(waiting), true), nowMs);
     }
 
     private void requireSameEnds(Map<TopicPartition, Long> later, Map<TopicPartition, Long> earlier) {
         Set<String> written = differing(later, earlier);
         if (!written.isEmpty()) {
-            obstacles.add("Producers still write at the source; stop them first: " + MirrorSteps.some(written) + ".");
+            obstacles.add(
+                    "Producers still write at the source; stop them first: " + MirrorSteps.shortList(written) + ".");
         }
     }
 
@@ -319,6 +321,6 @@ final class SwitchMachine {
     }
 
     private String subject() {
-        return MirrorSteps.count(topics.size(), "topic") + " (" + MirrorSteps.some(topics) + ")";
+        return MirrorSteps.count(topics.size(), "topic") + " (" + MirrorSteps.shortList(topics) + ")";
     }
 }

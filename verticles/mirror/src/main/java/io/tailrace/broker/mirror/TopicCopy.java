@@ -25,7 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the source's topics here, and keeps partition counts and settings equal until the switch. */
 record TopicCopy(SourceCluster source, OwnCluster own) {
-    /** The settings of as many topics take some hundred KB. */
+    /** Keeps a response with the topics' settings at a few hundred KB. */
     private static final int TOPICS_PER_REQUEST = 200;
 
     /** Returns the chosen topics of the source that have no copy here. */
