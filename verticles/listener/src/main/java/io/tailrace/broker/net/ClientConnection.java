@@ -102,7 +102,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext channel, Object bytes) {
         OpenConnection here = open;
-        if (here == null || closing) {
+        if (here == null || closing || closeIfAbandoned(here)) {
             ((ByteBuf) bytes).release();
             return;
         }
@@ -156,7 +156,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Closes the connection if a timeout has expired, and resumes it if it was waiting for response memory. */
     void sweep(long nowMs) {
         OpenConnection here = open;
-        if (here == null || closing) {
+        if (here == null || closing || closeIfAbandoned(here)) {
             return;
         }
         here.outlet().settle();
@@ -166,14 +166,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private boolean closeIfAbandoned(OpenConnection here) {
+        if (!gate.isOpen() && here.hangUp().isAbandoned(inFlight.size() > 0)) {
+            close(here.channel());
+        }
+        return closing;
+    }
+
     private void checkDeadlines(OpenConnection here, long nowMs) {
-        ConnectionClock.Observed now = new ConnectionClock.Observed(
-                here.state().authenticated(),
-                here.intake().isPartial() && gate.isOpen(),
-                here.intake().frameCount(),
-                here.intake().partialBytes(),
-                inFlight.size() > 0,
-                here.outlet().pendingBytes());
+        ConnectionClock.Observed now = here.observe(gate.isOpen(), inFlight.size() > 0);
         ConnectionClock.Verdict verdict = here.clock().check(nowMs, now);
         atRest = now.isQuiet() && !here.intake().isPartial() && gate.isOpen();
         if (verdict == ConnectionClock.Verdict.IDLE) {
@@ -340,6 +341,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (draining) {
             request.context().longPoll().end();
         }
+        here.hangUp().onRequest(parsed);
         boolean isRejected = gracefulClose.onRequest(parsed, draining);
         Future<? extends ApiMessage> response =
                 isRejected ? GracefulClose.refusal() : dispatcher.handle(request, parsed, here.state());

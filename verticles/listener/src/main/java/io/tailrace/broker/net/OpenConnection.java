@@ -13,7 +13,8 @@ record OpenConnection(
         FrameIntake intake,
         ResponseEncoder encoder,
         ResponseOutlet outlet,
-        ConnectionClock clock) {
+        ConnectionClock clock,
+        HangUpWatch hangUp) {
 
     /** @param onDrained run when records have been written */
     static OpenConnection of(
@@ -45,6 +46,17 @@ record OpenConnection(
                         services.ports().memory().responses(),
                         isBare,
                         onDrained),
-                new ConnectionClock(services.config().connections(), System.currentTimeMillis()));
+                new ConnectionClock(services.config().connections(), System.currentTimeMillis()),
+                new HangUpWatch(channel.channel()));
+    }
+
+    ConnectionClock.Observed observe(boolean isReading, boolean hasRequestsInFlight) {
+        return new ConnectionClock.Observed(
+                state.authenticated(),
+                intake.isPartial() && isReading,
+                intake.frameCount(),
+                intake.partialBytes(),
+                hasRequestsInFlight,
+                outlet.pendingBytes());
     }
 }
