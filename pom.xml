@@ -72,7 +72,6 @@
     <kafka.version>4.4.0</kafka.version>
     <mutiny.version>3.3.0</mutiny.version>
     <smallrye.config.version>3.18.1</smallrye.config.version>
-    <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
     <logback.version>1.5.38</logback.version>
@@ -193,7 +192,6 @@
       <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId><version>${inject.version}</version></dependency>
       <dependency><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId><version>${reactor.version}</version></dependency>
       <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config</artifactId><version>${smallrye.config.version}</version></dependency>
-      <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><version>${jose4j.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>

@@ -3,7 +3,6 @@ package io.tailrace.broker;
 
 import io.tailrace.broker.command.ClientCommands;
 import io.tailrace.broker.command.Commands;
-import io.tailrace.broker.command.PlainStart;
 import io.tailrace.broker.kafkatools.KafkaScripts;
 import java.util.OptionalInt;
 
@@ -16,14 +15,11 @@ public final class Main {
 
     public static void main(String[] args) {
         String[] words = KafkaScripts.translate(args);
-        OptionalInt done = PlainStart.run(words);
-        if (done.isEmpty()) {
-            done = KafkaScripts.run(words);
-        }
-        if (done.isEmpty()) {
+        OptionalInt done = KafkaScripts.run(words);
+        if (done.isEmpty() && !(words.length > 0 && words[0].equals("start"))) {
             ClientCommands.run(words);
         }
-        int code = done.isPresent() ? done.getAsInt() : Commands.run(words);
+        int code = done.isPresent() ? done.getAsInt() : Commands.run(System.out, System.err, words);
         if (code != 0 || !KafkaScripts.isScript(words)) {
             System.exit(code);
         }

@@ -8,6 +8,10 @@ import io.tailrace.client.bench.Suite;
 import io.tailrace.client.bench.Target;
 import io.tailrace.client.bench.local.CoreSplit;
 import io.tailrace.client.bench.local.OwnBrokers;
+import io.tailrace.client.cli.words.MisuseException;
+import io.tailrace.client.cli.words.Option;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -19,34 +23,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Help;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
+import java.util.stream.Stream;
 
 /** {@code tailrace bench}: runs the same load alternately on two brokers, and reports medians and ratios. */
-@Command(
-        name = "bench",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        subcommands = GatewayBenchCommand.class,
-        description = {
-            "Compares this Tailrace with Apache Kafka on this machine, or measures brokers that run already.",
-            "",
-            "Without --self and --against it measures the broker at " + BenchCommand.DEFAULT_ADDRESS
-                    + ". If there is none, or with --peer, it starts"
-                    + " both, on free ports and empty disks, and removes them at the end.",
-            "Brokers and load run on separate cores. Brokers run in the order A B B A, so that background noise affects"
-                    + " both.",
-            "Where a pid is known, CPU seconds, memory and open files of that process are measured too."
-        })
-public final class BenchCommand implements Callable<Integer> {
+public final class BenchCommand {
 
     static final String DEFAULT_ADDRESS = "localhost:9092";
     private static final String KAFKA = "kafka";
@@ -54,240 +34,208 @@ public final class BenchCommand implements Callable<Integer> {
     /** A broker that is already running gets one warm-up round, and no round is discarded. */
     private static final int WARM_UPS_IF_RUNNING = 1;
 
+    private static final int ROUNDS = 3;
     private static final int WARM_UPS = 5;
     private static final int MAX_OTHER_CPU_PERCENT = 5;
 
-    @Spec
-    private @Nullable CommandSpec spec;
+    private final TypedCommand call;
 
-    @Option(
-            names = "--peer",
-            paramLabel = "JAR",
-            description = "start both brokers, though one runs here: '" + KAFKA
-                    + "', or the tailrace.jar of another build, with its libraries beside it. A class path will do too")
-    private @Nullable String peer;
-
-    @Option(
-            names = "--cores",
-            defaultValue = "",
-            paramLabel = "LIST",
-            description =
-                    "cores of the brokers that are started, as 0,2-3; the load gets the others. 'all': they share all"
-                            + " (default: half of them)")
-    private String cores = "";
-
-    @Option(
-            names = "--dir",
-            paramLabel = "FOLDER",
-            description = "where the brokers that are started have their data (default: /var/tmp)")
-    private @Nullable Path dir;
-
-    @Option(
-            names = "--self",
-            paramLabel = "HOST:PORT",
-            description = "a broker that runs already (default: " + DEFAULT_ADDRESS + ", if there is one); a cluster's"
-                    + " addresses, with commas, for the workloads 'replicated'")
-    private @Nullable String self;
-
-    @Option(
-            names = "--against",
-            paramLabel = "HOST:PORT",
-            description = "the broker to compare with; without it only --self is measured")
-    private @Nullable String against;
-
-    @Option(
-            names = "--pid",
-            split = ",",
-            paramLabel = "PID",
-            description = "process of --self; of a cluster all of them, in the order of the addresses")
-    private List<Long> pids = List.of();
-
-    @Option(names = "--against-pid", split = ",", paramLabel = "PID", description = "the same for --against")
-    private List<Long> againstPids = List.of();
-
-    @Option(
-            names = "--start",
-            paramLabel = "COMMAND",
-            description = "shell command that starts --self in the background and prints its pid last, on empty storage"
-                    + " unless the environment variable KEEP is 1; for the workloads 'start', 'killed' and"
-                    + " 'restart'")
-    private @Nullable String startCommand;
-
-    @Option(names = "--against-start", paramLabel = "COMMAND", description = "the same for --against")
-    private @Nullable String againstStartCommand;
-
-    @Option(
-            names = "--only",
-            split = ",",
-            paramLabel = "NAME",
-            description = "workloads to run, of ${COMPLETION-CANDIDATES} (default: those of the page of figures; all on"
-                    + " brokers that run already)",
-            completionCandidates = Names.class)
-    private List<String> only = List.of();
-
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            paramLabel = "N",
-            description = "runs of each workload on each broker (${DEFAULT-VALUE})")
-    private int rounds = 3;
-
-    @Option(
-            names = "--warm",
-            paramLabel = "N",
-            description = "rounds to warm up, until one costs as much as the last, but at most so many (default: "
-                    + WARM_UPS + "; " + WARM_UPS_IF_RUNNING + " on brokers that run already)")
-    private @Nullable Integer warmUps;
-
-    @Option(
-            names = "--disturbed",
-            paramLabel = "PERCENT",
-            description = "a round does not count if others used more of the machine's CPU meanwhile (default: "
-                    + MAX_OTHER_CPU_PERCENT + "; 100 on brokers that run already)")
-    private @Nullable Double disturbed;
-
-    @Option(
-            names = "--scale",
-            defaultValue = "1",
-            paramLabel = "X",
-            description = "multiplies record counts and seconds (${DEFAULT-VALUE})")
-    private double scale = 1;
-
-    @Option(names = "--json", description = "print JSON, with every sample")
-    private boolean json;
-
-    @Option(
-            names = "--report",
-            paramLabel = "FILE",
-            description = "write the page of figures there too, as Markdown, after each workload")
-    private @Nullable Path report;
-
-    static final class Names extends ArrayList<String> {
-        Names() {
-            super(Suite.names());
-        }
+    private BenchCommand(TypedCommand call) {
+        this.call = call;
     }
 
-    @Override
-    public Integer call() throws Exception {
+    /** Returns {@code bench} and {@code bench gateway}. */
+    public static List<Verb> verbs() {
+        Verb bench = new Verb(
+                "bench",
+                "",
+                "Compares this Tailrace with Apache Kafka on this machine, or measures running brokers. Without --self and"
+                        + " --against, it measures the broker at " + DEFAULT_ADDRESS
+                        + ". If there is none, or with --peer, it"
+                        + " starts both brokers on free ports, empty disks and cores of their own, and removes them at the end."
+                        + " Brokers run in the order A B B A, so that background noise affects both. With a pid, it also"
+                        + " measures the CPU, memory and open files of that process.",
+                call -> new BenchCommand(call).run(),
+                Option.of(
+                        "--peer",
+                        "JAR",
+                        "start both brokers, even if one runs here: '" + KAFKA
+                                + "', the tailrace.jar of another build with its libraries beside it, or a class path"),
+                Option.of(
+                        "--cores",
+                        "LIST",
+                        "the cores of the started brokers, such as 0,2-3, or 'all' to share them with the load (default: half)"),
+                Option.of("--dir", "FOLDER", "the parent of the started brokers' data (default: /var/tmp)"),
+                Option.of(
+                        "--self",
+                        "HOST:PORT",
+                        "a running broker; for the workloads 'replicated', all addresses of a cluster, with commas"),
+                Option.of("--against", "HOST:PORT", "the broker to compare with; without it, only --self is measured"),
+                Option.of(
+                        "--pid",
+                        "PID",
+                        "the process of --self; for a cluster all of them, in the order of the addresses"),
+                Option.of("--against-pid", "PID", "the same for --against"),
+                Option.of(
+                        "--start",
+                        "COMMAND",
+                        "a shell command that starts --self in the background and prints its pid last, on empty"
+                                + " storage unless the variable KEEP is 1; for the workloads 'start', 'killed' and 'restart'"),
+                Option.of("--against-start", "COMMAND", "the same for --against"),
+                Option.of(
+                        "--only",
+                        "NAME",
+                        "the workloads to run, of " + String.join(", ", Suite.names())
+                                + " (default: those of the page of figures; all on running brokers)"),
+                Option.of("--rounds", "N", "the runs of each workload on each broker (default: " + ROUNDS + ")"),
+                Option.of(
+                        "--warm",
+                        "N",
+                        "the maximum number of warm-up rounds; they end when one costs as much as the last (default: "
+                                + WARM_UPS + "; " + WARM_UPS_IF_RUNNING + " on running brokers)"),
+                Option.of(
+                        "--disturbed",
+                        "PERCENT",
+                        "discard a round in which other processes used more CPU (default: " + MAX_OTHER_CPU_PERCENT
+                                + "; 100 on running brokers)"),
+                Option.of("--scale", "X", "multiplies record counts and seconds (default: 1)"),
+                Option.flag("--json", "print JSON, with every sample"),
+                Option.of(
+                        "--report",
+                        "FILE",
+                        "also write the page of figures to this file, as Markdown, after each workload"));
+        return List.of(bench, GatewayBenchCommand.verb());
+    }
+
+    private int run() throws Exception {
         try {
-            checkFolder(dir);
-            checkFolder(report == null ? null : report.toAbsolutePath().getParent());
-            if (self == null && against == null && !isAboutRunningBroker() && (isAboutOwnBrokers() || !runsHere())) {
+            call.value("--dir").map(Path::of).ifPresent(BenchCommand::checkFolder);
+            call.value("--report")
+                    .map(it -> Path.of(it).toAbsolutePath().getParent())
+                    .ifPresent(BenchCommand::checkFolder);
+            if (!isAboutRunningBroker() && (isAboutOwnBrokers() || !runsHere())) {
                 compareOwn();
             } else {
                 measureRunning();
             }
         } catch (IllegalArgumentException misuse) {
-            throw new ParameterException(commandLine(), String.valueOf(misuse.getMessage()), misuse);
+            throw new MisuseException(String.valueOf(misuse.getMessage()));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed.getMessage(), failed);
         }
         return 0;
     }
 
-    private static void checkFolder(@Nullable Path folder) {
-        if (folder != null && !Files.isDirectory(folder)) {
+    private static void checkFolder(Path folder) {
+        if (!Files.isDirectory(folder)) {
             throw new IllegalArgumentException("there is no folder " + folder);
         }
     }
 
     private boolean isAboutRunningBroker() {
-        return !pids.isEmpty() || !againstPids.isEmpty() || startCommand != null || againstStartCommand != null;
+        return Stream.of("--self", "--against", "--pid", "--against-pid", "--start", "--against-start")
+                .anyMatch(call::has);
     }
 
     private boolean isAboutOwnBrokers() {
-        return peer != null || dir != null || !cores.isEmpty();
+        return call.has("--peer") || call.has("--dir") || !cores().isEmpty();
+    }
+
+    private String cores() {
+        return call.value("--cores").orElse("");
     }
 
     /** Returns true if a broker listens on the default address. */
-    private static boolean runsHere() {
+    private boolean runsHere() {
         String[] address = DEFAULT_ADDRESS.split(":");
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(address[0], Integer.parseInt(address[1])), 1_000);
         } catch (IOException none) {
             return false;
         }
-        System.err.println("measures the broker at " + BenchCommand.DEFAULT_ADDRESS + "; with --peer " + KAFKA
-                + " this starts two brokers of its own");
+        call.err()
+                .println("measures the broker at " + DEFAULT_ADDRESS + "; with --peer " + KAFKA
+                        + " this starts two brokers of its own");
         return true;
     }
 
     private void compareOwn() throws Exception {
-        Path parent = dir != null
-                ? dir
-                : Path.of(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir"));
+        Path parent = Path.of(call.value("--dir")
+                .orElse(Files.isDirectory(Path.of("/var/tmp")) ? "/var/tmp" : System.getProperty("java.io.tmpdir")));
+        String peer = call.value("--peer").filter(it -> !it.equals(KAFKA)).orElse(null);
         Bench.Plan plan = plan(Suite.page(), WARM_UPS, MAX_OTHER_CPU_PERCENT);
-        OwnBrokers.Choice choice = new OwnBrokers.Choice(KAFKA.equals(peer) ? null : peer, CoreSplit.of(cores), parent);
-        try (OwnBrokers brokers = OwnBrokers.prepare(choice, System.err)) {
+        OwnBrokers.Choice choice = new OwnBrokers.Choice(peer, CoreSplit.of(cores()), parent);
+        try (OwnBrokers brokers = OwnBrokers.prepare(choice, call.err())) {
             Bench.Result result = run(brokers.startable(), brokers, plan, brokers.facts());
-            System.out.println(
-                    json ? Report.json(result.comparison()).encodePrettily() : page(result, brokers.facts()));
+            call.out()
+                    .println(
+                            call.has("--json")
+                                    ? Report.json(result.comparison()).encodePrettily()
+                                    : page(result, brokers.facts()));
         }
     }
 
     private void measureRunning() throws Exception {
-        if (peer != null) {
+        if (call.has("--peer")) {
             throw new IllegalArgumentException(
                     "--peer is for brokers that the bench starts, without --self and --against");
         }
         List<Target> targets = new ArrayList<>();
-        String ours = self == null ? DEFAULT_ADDRESS : self;
-        targets.add(new Target("Tailrace", ours, pids, Optional.ofNullable(startCommand)));
-        if (against != null) {
-            targets.add(new Target(against, against, againstPids, Optional.ofNullable(againstStartCommand)));
-        }
+        targets.add(new Target(
+                "Tailrace", call.value("--self").orElse(DEFAULT_ADDRESS), pids(call, "--pid"), call.value("--start")));
+        call.value("--against")
+                .ifPresent(address -> targets.add(
+                        new Target(address, address, pids(call, "--against-pid"), call.value("--against-start"))));
         Bench.Plan plan = plan(List.copyOf(Suite.names()), WARM_UPS_IF_RUNNING, 100);
         Bench.Result result = run(targets, () -> targets, plan, Map.of());
-        if (json) {
-            System.out.println(Report.json(result.comparison()).encodePrettily());
+        if (call.has("--json")) {
+            call.out().println(Report.json(result.comparison()).encodePrettily());
         } else {
-            Report.table(result.comparison(), System.out);
+            Report.table(result.comparison(), call.out());
         }
     }
 
-    private Bench.Plan plan(List<String> workloads, int usualWarmUps, double usuallyDisturbed) {
+    static List<Long> pids(TypedCommand call, String option) {
+        return call.items(option).stream()
+                .map(it -> TypedCommand.number(option, it))
+                .toList();
+    }
+
+    private Bench.Plan plan(List<String> workloads, int defaultWarmUps, double defaultDisturbed) {
         return new Bench.Plan(
-                only.isEmpty() ? workloads : only,
-                rounds,
-                warmUps == null ? usualWarmUps : warmUps,
-                (disturbed == null ? usuallyDisturbed : disturbed) / 100,
-                scale);
+                call.has("--only") ? call.items("--only") : workloads,
+                call.number("--rounds").orElse(ROUNDS),
+                call.number("--warm").orElse(defaultWarmUps),
+                call.decimal("--disturbed", defaultDisturbed) / 100,
+                call.decimal("--scale", 1));
     }
 
     /** Runs the bench. With {@code --report}, it rewrites that file after each workload. */
     private Bench.Result run(List<Target> targets, Bench.Running running, Bench.Plan plan, Map<String, String> machine)
             throws Exception {
-        Path file = report;
+        Path file = call.value("--report").map(Path::of).orElse(null);
         Bench.Follower follower = soFar -> {
             if (file != null) {
                 Files.writeString(file, page(soFar, machine));
             }
         };
-        return Bench.run(targets, running, plan, follower, System.err, Help.Ansi.AUTO.enabled());
+        return Bench.run(targets, running, plan, follower, call.err(), CommandLine.isTerminal());
     }
 
     private String page(Bench.Result result, Map<String, String> machine) {
         Map<String, String> facts = new LinkedHashMap<>();
-        facts.put("command", "`bin/tailrace " + String.join(" ", typed()) + "`");
+        facts.put("command", "`bin/tailrace " + typed() + "`");
         facts.put("date", LocalDate.now().toString());
         facts.putAll(machine);
         facts.put("rounds", result.rounds());
         return BenchPage.markdown(result.comparison(), facts);
     }
 
-    private List<String> typed() {
-        CommandLine command = commandLine();
-        while (command.getParent() != null) {
-            command = command.getParent();
-        }
-        return command.getParseResult().originalArgs();
-    }
-
-    private CommandLine commandLine() {
-        if (spec == null) {
-            throw new IllegalStateException("picocli has not filled this in");
-        }
-        return spec.commandLine();
+    private String typed() {
+        StringBuilder line = new StringBuilder("bench");
+        call.options()
+                .forEach((name, values) -> values.forEach(
+                        value -> line.append(' ').append(value.equals(name) ? name : name + " " + value)));
+        return line.toString();
     }
 }

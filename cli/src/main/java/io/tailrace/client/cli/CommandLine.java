@@ -29,7 +29,7 @@ import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and runs the commands of {@code tailrace}, except the broker's own and the bench, which picocli parses.
+ * Parses and runs the commands of {@code tailrace}, except the node's own and the bench, which need logging and an orderly exit.
  *
  * @param elsewhere those other commands, with their descriptions; hidden commands have none
  * @param version the version of Tailrace
@@ -107,7 +107,7 @@ public record CommandLine(
         return SUBJECTS.stream().flatMap(subject -> verbs(subject).stream()).toList();
     }
 
-    /** Runs a command and returns its exit code: 0 done, 1 failed, 2 wrong usage. Returns nothing for a command of the other parser. */
+    /** Runs a command and returns its exit code: 0 done, 1 failed, 2 wrong usage. Returns nothing for a command of {@link #elsewhere}. */
     public OptionalInt run(String... typed) {
         try {
             List<String> words = List.of(typed);
@@ -192,7 +192,7 @@ public record CommandLine(
         return completed;
     }
 
-    /** Returns the verbs that this parser handles. A picocli command has some only if its second word names one. */
+    /** Returns the verbs that this class runs. A subject of {@link #elsewhere} has some only if its second word names one. */
     private List<Verb> ours(List<String> words) {
         List<Verb> verbs = verbs(words.get(0));
         boolean isNamed = words.size() > 1
@@ -273,13 +273,18 @@ public record CommandLine(
 
     private int fail(int code, String sentence) {
         out.flush();
-        err.println(isTerminal() ? "\u001b[31m" + "tailrace: " + sentence + "\u001b[0m" : "tailrace: " + sentence);
+        err.println(errorLine(sentence));
         err.flush();
         return code;
     }
 
+    /** Returns the line that reports an error, in red on a terminal. */
+    public static String errorLine(String sentence) {
+        return isTerminal() ? "\u001b[31mtailrace: " + sentence + "\u001b[0m" : "tailrace: " + sentence;
+    }
+
     /** Returns true if the launcher detected a terminal and {@code NO_COLOR} is not set. */
-    private static boolean isTerminal() {
+    static boolean isTerminal() {
         return Boolean.getBoolean("tailrace.terminal") && System.getenv("NO_COLOR") == null;
     }
 }

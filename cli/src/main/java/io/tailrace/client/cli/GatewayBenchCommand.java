@@ -3,125 +3,66 @@ package io.tailrace.client.cli;
 
 import io.tailrace.client.bench.Target;
 import io.tailrace.client.bench.gateway.GatewayBench;
-import java.util.ArrayList;
+import io.tailrace.client.cli.words.Option;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** {@code tailrace bench gateway}: many WebSockets on one gateway. */
-@Command(
-        name = "gateway",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        description = {
-            "Measures the gateway of a running broker with many WebSockets.",
-            "",
-            "idle: memory and CPU of connections that do nothing. keyed: 512-byte records, each for the one client"
-                    + " that asked",
-            "for its key. tokens: the same, by a token that opens the key. starved: a tenth of the clients grants no"
-                    + " credit.",
-            "broadcast: 1 KiB, four a second, to all. filtered: the same by one filter.",
-            "reconnect: all connections break at once and resume. silent: no client grants credit beside a topic at full"
-                    + " rate, for as",
-            "long as --seconds says (600 for ten minutes), alternating with a topic without subscribers.",
-            "A record that is missing, comes twice or out of order fails the run.",
-            "",
-            "Each client takes an open file in this process and one in the broker: see ulimit -n. Give the pid for CPU"
-                    + " and memory."
-        })
-public final class GatewayBenchCommand implements Callable<Integer> {
+final class GatewayBenchCommand {
 
-    @Option(
-            names = "--http",
-            defaultValue = "localhost:8080",
-            paramLabel = "HOST:PORT",
-            description = "the gateway (${DEFAULT-VALUE})")
-    private String http = "localhost:8080";
+    private GatewayBenchCommand() {}
 
-    @Option(
-            names = "--self",
-            defaultValue = "localhost:9092",
-            paramLabel = "HOST:PORT",
-            description = "the Kafka listener of the same broker (${DEFAULT-VALUE})")
-    private String self = "localhost:9092";
-
-    @Option(names = "--pid", paramLabel = "PID", description = "process of the broker")
-    private @Nullable Long pid;
-
-    @Option(
-            names = "--only",
-            split = ",",
-            paramLabel = "NAME",
-            description = "scenarios to run, of ${COMPLETION-CANDIDATES}",
-            completionCandidates = Names.class)
-    private List<String> only = List.copyOf(GatewayBench.names());
-
-    @Option(
-            names = "--clients",
-            defaultValue = "10000",
-            paramLabel = "N",
-            description = "WebSockets (${DEFAULT-VALUE})")
-    private int clients = 10_000;
-
-    @Option(
-            names = "--rate",
-            defaultValue = "10000",
-            paramLabel = "N",
-            description = "records a second where each has one reader, or ten (${DEFAULT-VALUE})")
-    private double rate = 10_000;
-
-    @Option(
-            names = "--full-rate",
-            defaultValue = "20000",
-            paramLabel = "N",
-            description = "records per second in the scenario silent (${DEFAULT-VALUE})")
-    private double fullRate = 20_000;
-
-    @Option(
-            names = "--linger",
-            defaultValue = "0",
-            paramLabel = "MS",
-            description = {
-                "how long the producer waits for more to go with a record that has one reader (${DEFAULT-VALUE});",
-                "0 for latency; 5, Kafka's default, to separate the gateway's CPU from that of producing"
-            })
-    private int linger;
-
-    @Option(
-            names = "--seconds",
-            defaultValue = "20",
-            paramLabel = "N",
-            description = "how long each scenario is measured, after a quarter of that to warm up (${DEFAULT-VALUE})")
-    private int seconds = 20;
-
-    @Option(
-            names = "--compress",
-            description = {
-                "offer permessage-deflate, as browsers do; the broker accepts it with",
-                "http.compression.enable=true. Clients take more of the machine then: compare the CPU of the broker,"
-                        + " and bytes"
-            })
-    private boolean compress;
-
-    @Option(names = "--json", description = "print JSON")
-    private boolean json;
-
-    static final class Names extends ArrayList<String> {
-        Names() {
-            super(GatewayBench.names());
-        }
+    static Verb verb() {
+        return new Verb(
+                "bench gateway",
+                "",
+                "Measures the gateway of a running broker with many WebSockets. idle: connections that do nothing. keyed: records"
+                        + " of 512 bytes, each for the one client that subscribed to its key. tokens: the same, with a token for that key."
+                        + " starved: a tenth of the clients grants no credit. broadcast: 1 KiB to all, four times a second. filtered: the"
+                        + " same, with one filter. reconnect: all connections break at once and resume. silent: no client grants credit"
+                        + " for a topic at full rate, alternating with a topic without subscribers. A missing, repeated or reordered"
+                        + " record fails the run. Each client takes an open file in this process and one in the broker: see ulimit -n.",
+                GatewayBenchCommand::run,
+                Option.of("--http", "HOST:PORT", "the gateway (default: localhost:8080)"),
+                Option.of(
+                        "--self",
+                        "HOST:PORT",
+                        "the Kafka listener of the same broker (default: " + BenchCommand.DEFAULT_ADDRESS + ")"),
+                Option.of("--pid", "PID", "the broker's process, to measure its CPU and memory"),
+                Option.of("--only", "NAME", "the scenarios to run, of " + String.join(", ", GatewayBench.names())),
+                Option.of("--clients", "N", "the number of WebSockets (default: 10000)"),
+                Option.of("--rate", "N", "records a second where each has one reader, or ten (default: 10000)"),
+                Option.of("--full-rate", "N", "records a second in the scenario silent (default: 20000)"),
+                Option.of(
+                        "--linger",
+                        "MS",
+                        "the producer's linger.ms where each record has one reader (default: 0); 5 separates the gateway's CPU from that of producing"),
+                Option.of(
+                        "--seconds",
+                        "N",
+                        "the duration of each scenario, after a quarter of that to warm up (default: 20)"),
+                Option.flag(
+                        "--compress",
+                        "offer permessage-deflate, which the broker accepts with http.compression.enable=true; compare its CPU and bytes, as the clients slow down"),
+                Option.flag("--json", "print JSON"));
     }
 
-    @Override
-    public Integer call() throws Exception {
-        Target broker = new Target("Tailrace", self, pid == null ? List.of() : List.of(pid), Optional.empty());
-        GatewayBench.run(
-                new GatewayBench.Plan(http, broker, only, clients, rate, fullRate, linger, seconds, compress, json),
-                System.out,
-                System.err);
+    private static int run(TypedCommand call) throws Exception {
+        String self = call.value("--self").orElse(BenchCommand.DEFAULT_ADDRESS);
+        GatewayBench.Plan plan = new GatewayBench.Plan(
+                call.value("--http").orElse("localhost:8080"),
+                new Target("Tailrace", self, BenchCommand.pids(call, "--pid"), Optional.empty()),
+                call.has("--only") ? call.items("--only") : List.copyOf(GatewayBench.names()),
+                call.number("--clients").orElse(10_000),
+                call.decimal("--rate", 10_000),
+                call.decimal("--full-rate", 20_000),
+                call.number("--linger").orElse(0),
+                call.number("--seconds").orElse(20),
+                call.has("--compress"),
+                call.has("--json"));
+        GatewayBench.run(plan, call.out(), call.err());
         return 0;
     }
 }

@@ -10,13 +10,12 @@ import io.tailrace.broker.backup.format.BackupFolder;
 import io.tailrace.broker.backup.format.PointName;
 import io.tailrace.broker.backup.store.DirectoryStore;
 import io.tailrace.broker.backup.store.ObjectStore;
-import io.tailrace.broker.command.RestoreCommand;
+import io.tailrace.broker.command.Commands;
+import io.tailrace.client.cli.CommandLine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +28,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import picocli.CommandLine;
 
 /** A backup in a directory, and what tests do with it. */
 record Backups(Path place) {
@@ -81,30 +79,25 @@ record Backups(Path place) {
 
     /** Runs {@code tailrace restore} for a node with this directory, and returns what it prints, or its error. */
     String restore(Path data, String... words) {
-        List<String> all = new ArrayList<>(List.of("-o", "log.dirs=" + data));
+        List<String> all = new ArrayList<>(List.of("restore", "-o", "log.dirs=" + data));
         if (!List.of(words).contains("--from")) {
             all.addAll(List.of("--from", place.toString()));
         }
         all.addAll(List.of("-o", "backup.secret=" + SECRET));
         all.addAll(List.of(words));
-        StringWriter printed = new StringWriter();
-        new CommandLine(new RestoreCommand())
-                .setOut(new PrintWriter(printed))
-                .setErr(new PrintWriter(printed))
-                .setExecutionExceptionHandler((failure, command, parsed) -> {
-                    printed.append("failed: ").append(failure.getMessage());
-                    return 1;
-                })
-                .execute(all.toArray(String[]::new));
-        return printed.toString();
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        ByteArrayOutputStream error = new ByteArrayOutputStream();
+        int code = Commands.run(
+                new PrintStream(printed, true, UTF_8), new PrintStream(error, true, UTF_8), all.toArray(String[]::new));
+        return printed.toString(UTF_8)
+                + (code == 0 ? "" : error.toString(UTF_8).strip().replaceFirst("^(tailrace: )?", "failed: "));
     }
 
     /** Runs a command that talks to a cluster, and returns what it prints and its exit code. */
     static String command(BrokerFixture node, String... words) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(printed, true, UTF_8);
-        OptionalInt code = new io.tailrace.client.cli.CommandLine(
-                        Map.of("restore", ""), () -> "", InputStream.nullInputStream(), out, out)
+        OptionalInt code = new CommandLine(Map.of("restore", ""), () -> "", InputStream.nullInputStream(), out, out)
                 .run(Stream.concat(Stream.of(words), Stream.of("-s", node.address()))
                         .toArray(String[]::new));
         return printed.toString(UTF_8) + "exit " + code.orElseThrow();

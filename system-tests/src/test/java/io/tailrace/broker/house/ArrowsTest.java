@@ -103,13 +103,7 @@ final class ArrowsTest {
             PURE.and(not(resideInAnyPackage("io.tailrace.log.disk.."))).as("deterministic classes");
 
     private static final String[] SHELL_LIBRARIES = {
-        "io.vertx..",
-        "io.netty..",
-        "com.hazelcast..",
-        "org.apache.ratis..",
-        "io.smallrye..",
-        "io.micrometer..",
-        "picocli.."
+        "io.vertx..", "io.netty..", "com.hazelcast..", "org.apache.ratis..", "io.smallrye..", "io.micrometer.."
     };
 
     @Test

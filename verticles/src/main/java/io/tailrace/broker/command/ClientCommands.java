@@ -10,6 +10,7 @@ import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 
 /** Runs the commands that talk to a cluster, with this process's streams and exit code. */
@@ -44,12 +45,12 @@ public final class ClientCommands {
     static OptionalInt run(PrintStream out, String... typed) {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty(LOGGING, "org.slf4j.helpers.NOP_FallbackServiceProvider");
-        OptionalInt done = new CommandLine(elsewhere(), VersionCommand::version, System.in, out, System.err).run(typed);
+        OptionalInt done = new CommandLine(elsewhere(), ClientCommands::version, System.in, out, System.err).run(typed);
         System.clearProperty(LOGGING);
         return done;
     }
 
-    /** Lists picocli's commands by hand, because loading its classes would dominate a command's run time. */
+    /** Lists the subjects of {@link Commands} by hand, because loading their classes would dominate a command's run time. */
     private static Map<String, String> elsewhere() {
         Map<String, String> commands = new LinkedHashMap<>();
         commands.put("start", "Starts a broker. It needs no configuration.");
@@ -58,5 +59,13 @@ public final class ClientCommands {
         commands.put("bench", "Measures a broker, or compares two.");
         commands.put("warm-up", ""); // hidden; only the launcher uses it
         return commands;
+    }
+
+    /** Returns the versions of Tailrace, with its commit, and of the JVM. */
+    static String version() {
+        String ours =
+                Objects.requireNonNullElse(ClientCommands.class.getPackage().getImplementationVersion(), "development");
+        // Outside a git repository, the build leaves the commit placeholder unexpanded.
+        return "tailrace " + ours.replaceFirst(" commit \\$\\{.*", "") + " (Java " + Runtime.version() + ")";
     }
 }

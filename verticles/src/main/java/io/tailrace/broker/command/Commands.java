@@ -1,35 +1,108 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import io.tailrace.broker.config.ConfigException;
+import io.tailrace.broker.kafkatools.RunningBrokers;
 import io.tailrace.client.cli.BenchCommand;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
+import io.tailrace.client.cli.CommandLine;
+import io.tailrace.client.cli.words.ArgumentFiles;
+import io.tailrace.client.cli.words.Help;
+import io.tailrace.client.cli.words.MisuseException;
+import io.tailrace.client.cli.words.Option;
+import io.tailrace.client.cli.words.Parser;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.KafkaException;
+import org.slf4j.LoggerFactory;
 
-/** The picocli root for the node's commands and the bench. */
-@Command(
-        name = "tailrace",
-        description = "A Kafka-compatible event-streaming broker.",
-        mixinStandardHelpOptions = true,
-        versionProvider = VersionCommand.Provider.class,
-        subcommands = {
-            StartCommand.class,
-            StopCommand.class,
-            RestoreCommand.class,
-            BenchCommand.class,
-            VersionCommand.class,
-            WarmUpCommand.class,
-            CommandLine.HelpCommand.class
-        })
+/** Runs the node's commands and the bench. Unlike {@link ClientCommands}, they log, and take no options for a connection. */
 public final class Commands {
+
+    private static final int FAILED = 1;
+    private static final int MISUSED = 2;
+
+    private static final List<Option> COMMON =
+            List.of(Option.flag("-h --help", "show this"), Option.flag("-V --version", "show the version"));
 
     private Commands() {}
 
-    /** Runs a command and returns its exit code. */
-    public static int run(String[] args) {
-        String[] words = args.length == 0 ? new String[] {"help"} : args;
-        return new CommandLine(new Commands())
-                .setExecutionExceptionHandler(
-                        (failure, command, parsed) -> Failures.handle(failure, command.getCommandName()))
-                .execute(words);
+    /** Creates the verbs on demand, so that a start does not load the classes of the others. */
+    private static List<Verb> verbs(String subject) {
+        return switch (subject) {
+            case "start" -> List.of(StartCommand.verb());
+            case "stop" ->
+                List.of(new Verb(
+                        "stop",
+                        "",
+                        "Stops the brokers of this installation, and waits until they have ended.",
+                        call -> RunningBrokers.stop(RunningBrokers.home())));
+            case "restore" -> List.of(RestoreCommand.verb());
+            case "bench" -> BenchCommand.verbs();
+            case "warm-up" ->
+                List.of(new Verb(
+                        "warm-up",
+                        "",
+                        "Serves for a moment, so that the JVM can record what a start needs.",
+                        call -> WarmUpCommand.run()));
+            default -> throw new MisuseException("there is no command " + subject);
+        };
+    }
+
+    /** Runs a command and returns its exit code: 0 for success, 1 for a failure, 2 for invalid usage or configuration. */
+    public static int run(PrintStream out, PrintStream err, String... typed) {
+        String subject = "";
+        try {
+            List<String> all = new ArrayList<>(ArgumentFiles.expand(List.of(typed)));
+            if (all.getFirst().equals("help")) {
+                all.removeFirst();
+                all.add("--help");
+            }
+            subject = Parser.words(all, COMMON).getFirst();
+            List<Verb> verbs = verbs(subject);
+            Parser.Parsed parsed = Parser.withoutAliases(verbs, COMMON).parse(all);
+            if (parsed.options().containsKey("--help")) {
+                out.print(Help.of(parsed.verb(), verbs, COMMON));
+                return 0;
+            }
+            if (parsed.options().containsKey("--version")) {
+                out.println(ClientCommands.version());
+                return 0;
+            }
+            return parsed.verb()
+                    .work()
+                    .run(new TypedCommand(
+                            parsed.verb(), parsed.words(), parsed.options(), System.getenv(), System.in, out, err));
+        } catch (Exception failure) {
+            out.flush();
+            return report(failure, subject, err);
+        }
+    }
+
+    /** Prints one line if the operator can fix the failure, and logs a stack trace otherwise. Returns the exit code. */
+    private static int report(Exception failure, String subject, PrintStream err) {
+        if (failure instanceof MisuseException) {
+            err.println(CommandLine.errorLine(failure.getMessage() + " (see tailrace help " + subject + ")"));
+            return MISUSED;
+        }
+        if (failure instanceof ConfigException || failure instanceof RefusedException) {
+            err.println(CommandLine.errorLine(message(failure)));
+            return failure instanceof ConfigException ? MISUSED : FAILED;
+        }
+        if (failure.getCause() instanceof IOException cause) {
+            err.println(CommandLine.errorLine(message(cause)));
+        } else if (failure instanceof KafkaException) {
+            err.println(CommandLine.errorLine(message(failure)));
+        } else {
+            LoggerFactory.getLogger(Commands.class).error("{} failed", subject, failure);
+        }
+        return FAILED;
+    }
+
+    private static String message(Throwable failure) {
+        return failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
     }
 }

@@ -4,50 +4,38 @@ package io.tailrace.broker.command;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
 import io.tailrace.broker.kafkatools.KafkaConfigFile;
+import io.tailrace.client.cli.words.MisuseException;
+import io.tailrace.client.cli.words.Option;
+import io.tailrace.client.cli.words.TypedCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine.Option;
 
-/** The options that give a command its configuration. */
-final class ConfigOptions {
+/**
+ * The options that give a command its configuration.
+ *
+ * @param overrides the keys of the command line; mutable
+ */
+record ConfigOptions(@Nullable Path file, Map<String, String> overrides) {
+
+    static final Option FILE = Option.of(
+            "-c --config",
+            "FILE",
+            "a properties file of Tailrace or Kafka (default: TAILRACE_CONFIG, or the installation's conf/tailrace.properties)");
+    static final Option OVERRIDE =
+            Option.of("-o --override", "KEY=VALUE", "sets a key, overriding file and environment; can be repeated");
 
     private static final Logger LOG = LoggerFactory.getLogger(ConfigOptions.class);
 
-    @Option(
-            names = {"-c", "--config"},
-            paramLabel = "FILE",
-            description =
-                    "properties file, Tailrace's or Kafka's; else $$TAILRACE_CONFIG, else conf/tailrace.properties of"
-                            + " the installation")
-    private @Nullable Path file;
-
-    @Option(
-            names = {"-o", "--override"},
-            paramLabel = "KEY=VALUE",
-            description = "sets a key, overriding file and environment; can be repeated")
-    private Map<String, String> overrides = new LinkedHashMap<>();
-
-    /** For picocli, which sets the fields. */
-    ConfigOptions() {}
-
-    ConfigOptions(@Nullable Path file, Map<String, String> overrides) {
-        this.file = file;
-        this.overrides = overrides;
-    }
-
-    @Nullable
-    Path file() {
-        return file;
-    }
-
-    Map<String, String> overrides() {
-        return overrides;
+    static ConfigOptions of(TypedCommand call) {
+        if (call.all("--config").size() > 1) {
+            throw new MisuseException("--config takes one file");
+        }
+        return new ConfigOptions(call.value("--config").map(Path::of).orElse(null), call.pairs("--override"));
     }
 
     /**
@@ -57,12 +45,12 @@ final class ConfigOptions {
      */
     BrokerConfig load(Map<String, String> environment) {
         ConfigLoader loader = new ConfigLoader();
-        file(environment).ifPresent(loader::file);
+        find(environment).ifPresent(loader::file);
         return loader.environment(environment).overrides(overrides).load();
     }
 
     /** Returns the configuration file. An explicitly named file must exist; the installation's default is optional. */
-    private Optional<Path> file(Map<String, String> environment) {
+    private Optional<Path> find(Map<String, String> environment) {
         Optional<Path> asked = Optional.ofNullable(file)
                 .or(() ->
                         Optional.ofNullable(environment.get("TAILRACE_CONFIG")).map(Path::of));

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
-import static java.util.Objects.requireNonNull;
-
 import io.tailrace.broker.backup.BackupRules;
 import io.tailrace.broker.backup.format.Catalog;
 import io.tailrace.broker.backup.format.RestorePoint;
@@ -18,6 +16,9 @@ import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigException;
 import io.tailrace.broker.config.KnownKeys;
 import io.tailrace.client.cli.text.Moment;
+import io.tailrace.client.cli.words.Option;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
 import io.tailrace.cluster.config.ConfigLayers;
 import io.tailrace.cluster.config.ConfigSchema;
 import io.tailrace.cluster.config.TopicConfigs;
@@ -35,103 +36,73 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.internals.Topic;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code tailrace restore}: fills the empty directories of one node from a backup. It takes the node's configuration, as {@code start} does. */
-@Command(
-        name = "restore",
-        mixinStandardHelpOptions = true,
-        description = {
-            "Restores a stopped node with empty directories from the backup. Run it on every node, then start them.",
-            "For one topic of a running cluster, see: tailrace restore topic --help"
-        })
-public final class RestoreCommand implements Callable<Integer> {
+final class RestoreCommand {
 
     private static final String CHOICES =
             "restore all that is readable with --partial, or choose another point with --list and --at";
 
     private static final int MAX_SCHEMA_IDS_TO_SKIP = 500_000_000;
 
-    @Mixin
-    private ConfigOptions options = new ConfigOptions();
+    private final TypedCommand call;
+    private final boolean partial;
+    private final boolean noRetention;
 
-    @Option(names = "--from", paramLabel = "PLACE", description = "a directory or s3://BUCKET/PREFIX; else backup.to")
-    private @Nullable String from;
+    private RestoreCommand(TypedCommand call) {
+        this.call = call;
+        this.partial = call.has("--partial");
+        this.noRetention = call.has("--no-retention");
+    }
 
-    @Option(names = "--backup", paramLabel = "NAME", description = "which backup, if the place has several")
-    private @Nullable String backup;
+    static Verb verb() {
+        return new Verb(
+                "restore",
+                "",
+                "Restores a stopped node with empty directories from the backup. Run it on every node, then start them."
+                        + " For one topic of a running cluster, see: tailrace restore topic --help",
+                call -> new RestoreCommand(call).run(),
+                ConfigOptions.FILE,
+                ConfigOptions.OVERRIDE,
+                Option.of("--from", "PLACE", "a directory or s3://BUCKET/PREFIX; else backup.to"),
+                Option.of("--backup", "NAME", "which backup, if the place has several"),
+                Option.of(
+                        "--at",
+                        "TIME",
+                        "the last point at or before this time: 10m, 18:00, 2026-12-24T18:00:00Z; else the newest"),
+                Option.of("--nodes", "ID", "the ids of all nodes of the new cluster, if they differ from the old ones"),
+                Option.flag("--list", "describes the backups, and restores nothing"),
+                Option.flag("--dry-run", "reads and checks all records of the point, and writes nothing"),
+                Option.flag("--partial", "restores all that is readable, and lists the missing offsets"),
+                Option.flag(
+                        "--no-retention",
+                        "sets retention.ms and retention.bytes of all topics to -1, so that no record is deleted"),
+                Option.of(
+                        "--skip-schema-ids",
+                        "N",
+                        "how many schema ids to leave unused; else 100,000 and one for each second of the backup's age"));
+    }
 
-    @Option(
-            names = "--at",
-            paramLabel = "TIME",
-            description = "the last point at or before this time: 10m, 18:00, 2026-12-24T18:00:00Z; else the newest")
-    private String at = "latest";
-
-    @Option(
-            names = "--nodes",
-            paramLabel = "ID",
-            split = ",",
-            description = "the ids of all nodes of the new cluster, if they differ from the old ones")
-    private List<Integer> nodes = new ArrayList<>();
-
-    @Option(names = "--list", description = "describes the backups, and restores nothing")
-    private boolean list;
-
-    @Option(names = "--dry-run", description = "reads and checks all records of the point, and writes nothing")
-    private boolean dryRun;
-
-    @Option(names = "--partial", description = "restores all that is readable, and lists the missing offsets")
-    private boolean partial;
-
-    @Option(
-            names = "--no-retention",
-            description = "sets retention.ms and retention.bytes of all topics to -1, so that no record is deleted")
-    private boolean noRetention;
-
-    @Option(
-            names = "--skip-schema-ids",
-            paramLabel = "N",
-            description =
-                    "how many schema ids to leave unused; else 100,000 and one for each second of the backup's age")
-    private @Nullable Integer schemaIdsToSkip;
-
-    @Spec
-    private @Nullable CommandSpec spec;
-
-    /** For picocli, which fills in the options. */
-    public RestoreCommand() {}
-
-    @Override
-    public Integer call() {
-        if (from != null) {
-            options.overrides().put("backup.to", from);
-        }
-        BrokerConfig config = options.load(System.getenv());
+    private int run() {
+        ConfigOptions options = ConfigOptions.of(call);
+        call.value("--from").ifPresent(place -> options.overrides().put("backup.to", place));
+        BrokerConfig config = options.load(call.environment());
         BackupRules rules = BackupKeys.of(config)
                 .orElseThrow(
                         () -> new ConfigException(List.of("name the backup's place with --from, or set backup.to")));
         long atMs = time();
-        PrintWriter out = requireNonNull(spec).commandLine().getOut();
+        PrintWriter out = new PrintWriter(call.out(), true, call.out().charset());
         Vertx vertx = Vertx.vertx();
         try (ObjectStore store =
                 rules.address().open(vertx, rules.timeoutMs(), config.metadata().dir())) {
-            if (list) {
-                new BackupListing(out).print(store, rules.secret(), Optional.ofNullable(backup));
+            if (call.has("--list")) {
+                new BackupListing(out).print(store, rules.secret(), call.value("--backup"));
             } else {
                 Consumer<String> warnings = warning -> out.println("Warning: " + warning);
-                restore(
-                        RestorePoint.find(store, rules.secret(), Optional.ofNullable(backup), atMs, warnings),
-                        config,
-                        out);
+                restore(RestorePoint.find(store, rules.secret(), call.value("--backup"), atMs, warnings), config, out);
             }
             return 0;
         } catch (DamagedObjectException damaged) {
@@ -147,7 +118,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private long time() {
         try {
-            long atMs = Moment.parse(at);
+            long atMs = Moment.parse(call.value("--at").orElse("latest"));
             if (atMs == Moment.EARLIEST) {
                 throw new ConfigException(List.of("--at takes a time; tailrace restore --list shows the earliest"));
             }
@@ -170,7 +141,7 @@ public final class RestoreCommand implements Callable<Integer> {
                 + BackupListing.contents(point.catalog()));
         checkPartial(point.catalog(), out);
         out.flush();
-        if (dryRun) {
+        if (call.has("--dry-run")) {
             NodeRestore.Totals totals = NodeRestore.verify(point, any -> true);
             report(totals.findings(), point, cluster, layers, out);
             int missing = totals.findings().missing().size();
@@ -204,7 +175,7 @@ public final class RestoreCommand implements Callable<Integer> {
         if (all.size() > 1) {
             out.printf(
                     "Before any node starts, run this on each of the other nodes:%n  tailrace restore%s --backup %s --at %s --nodes %s%s%n",
-                    from == null ? "" : " --from " + from,
+                    call.value("--from").map(place -> " --from " + place).orElse(""),
                     point.folder().name(),
                     point.time(),
                     text(all),
@@ -226,7 +197,8 @@ public final class RestoreCommand implements Callable<Integer> {
      * first, unless that cluster has registered more than one schema a second.
      */
     private int schemaIdsToSkip(RestorePoint point, long nowMs) {
-        if (schemaIdsToSkip != null) {
+        if (call.has("--skip-schema-ids")) {
+            int schemaIdsToSkip = call.number("--skip-schema-ids").orElseThrow();
             if (schemaIdsToSkip < 0 || schemaIdsToSkip > MAX_SCHEMA_IDS_TO_SKIP) {
                 throw new ConfigException(List.of("--skip-schema-ids must be 0 to " + MAX_SCHEMA_IDS_TO_SKIP));
             }
@@ -281,6 +253,9 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private SortedSet<Integer> nodes(RestorePoint point, BrokerConfig config) {
+        List<Integer> nodes = call.items("--nodes").stream()
+                .map(id -> Math.toIntExact(TypedCommand.number("--nodes", id)))
+                .toList();
         if (!config.cluster().isClustered() && nodes.size() > 1) {
             throw new RefusedException("--nodes names several nodes, but this one has no cluster.listener");
         }

@@ -6,45 +6,39 @@ import io.tailrace.broker.Broker;
 import io.tailrace.broker.config.BrokerConfig;
 import io.tailrace.broker.config.ConfigLoader;
 import io.tailrace.broker.kafkatools.RunningBrokers;
+import io.tailrace.client.cli.words.TypedCommand;
+import io.tailrace.client.cli.words.Verb;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /**
  * {@code tailrace start}: runs one node in this process until a signal or a fatal error.
  *
  * <p>SIGTERM and Ctrl-C stop it cleanly; the process then ends with the code that shells expect of a signal (143, 130).
  */
-@Command(
-        name = "start",
-        mixinStandardHelpOptions = true,
-        description = "Starts a node and serves Kafka clients until it is stopped.")
-public final class StartCommand implements Callable<Integer> {
+final class StartCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(StartCommand.class);
 
-    @Mixin
-    private ConfigOptions options;
+    private StartCommand() {}
 
-    /** For picocli, which fills in the options. */
-    public StartCommand() {
-        this(new ConfigOptions());
+    static Verb verb() {
+        return new Verb(
+                "start",
+                "",
+                "Starts a node, and serves Kafka clients until it is stopped.",
+                StartCommand::run,
+                ConfigOptions.FILE,
+                ConfigOptions.OVERRIDE);
     }
 
-    StartCommand(ConfigOptions options) {
-        this.options = options;
-    }
-
-    @Override
-    public Integer call() throws InterruptedException, IOException {
-        Broker broker = serve(options.load(System.getenv()));
+    private static int run(TypedCommand call) throws InterruptedException, IOException {
+        Broker broker = serve(ConfigOptions.of(call).load(call.environment()));
         if (ConfigLoader.readsKafkaVariables(System.getenv())) {
             // Testcontainers and other tools wait for one of these two texts of Kafka's log.
             System.out.println("Transitioning from RECOVERY to RUNNING. Kafka Server started");

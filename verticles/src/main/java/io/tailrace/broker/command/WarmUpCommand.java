@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -34,7 +33,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine.Command;
 
 /**
  * {@code tailrace warm-up}: the training run for the JVM's class archive. It starts a node on empty storage like
@@ -43,11 +41,7 @@ import picocli.CommandLine.Command;
  * <p>The launcher runs it once, and later starts load the recorded classes. To cover the common paths, it uses both
  * acks=1 and acks=all, and both synced and unsynced topics.
  */
-@Command(
-        name = "warm-up",
-        hidden = true,
-        description = "Serve for a moment, so that the JVM can record what a start needs.")
-public final class WarmUpCommand implements Callable<Integer> {
+final class WarmUpCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(WarmUpCommand.class);
 
@@ -68,8 +62,9 @@ public final class WarmUpCommand implements Callable<Integer> {
 
     private static final String ANY_PORT = "PLAINTEXT://localhost:0";
 
-    @Override
-    public Integer call() throws Exception {
+    private WarmUpCommand() {}
+
+    static int run() throws Exception {
         Path data = Files.createTempDirectory("tailrace-warm-up");
         try {
             Broker alone = start(data.resolve("alone"), Map.of("listeners", ANY_PORT));

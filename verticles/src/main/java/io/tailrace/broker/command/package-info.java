@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The commands of the broker process itself. Each is one picocli class, and runs on the main thread. */
+/** The commands of the broker process itself. They run on the main thread. */
 @NullMarked
 package io.tailrace.broker.command;
 

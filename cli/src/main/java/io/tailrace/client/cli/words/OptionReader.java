@@ -88,10 +88,11 @@ final class OptionReader {
                             known.stream().flatMap(one -> one.names().stream()).toList()));
         }
         if (option.value() == null) {
-            if (value != null) {
+            if (value == null || value.equalsIgnoreCase("true")) {
+                put(options, option, option.name());
+            } else if (!value.equalsIgnoreCase("false")) {
                 throw new MisuseException(name + " takes no value");
             }
-            put(options, option, option.name());
             return false;
         }
         if (value != null) {

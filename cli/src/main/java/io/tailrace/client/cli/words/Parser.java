@@ -30,11 +30,22 @@ public final class Parser {
 
     private final List<Verb> verbs;
     private final List<Option> common;
+    private final boolean hasAliases;
 
     /** @param verbs the commands of one subject */
     public Parser(List<Verb> verbs, List<Option> common) {
+        this(verbs, common, true);
+    }
+
+    private Parser(List<Verb> verbs, List<Option> common, boolean hasAliases) {
         this.verbs = verbs;
         this.common = common;
+        this.hasAliases = hasAliases;
+    }
+
+    /** Returns a parser that rejects the verbs of other tools, so that {@code stop list} stops nothing. */
+    public static Parser withoutAliases(List<Verb> verbs, List<Option> common) {
+        return new Parser(verbs, common, false);
     }
 
     /** Returns the words that are not options. The first is the subject. */
@@ -71,7 +82,7 @@ public final class Parser {
     private Optional<Verb> named(String word, boolean hasMore) {
         Optional<Verb> exact =
                 verbs.stream().filter(verb -> verb.second().equals(word)).findFirst();
-        if (exact.isPresent()) {
+        if (exact.isPresent() || !hasAliases) {
             return exact;
         }
         if (!hasMore) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * A parsed command with its environment and streams.
@@ -45,6 +46,20 @@ public record TypedCommand(
 
     public List<String> all(String option) {
         return options.getOrDefault(option, List.of());
+    }
+
+    /** Returns the comma-separated items of all values of an option. */
+    public List<String> items(String option) {
+        return all(option).stream().flatMap(it -> Stream.of(it.split(","))).toList();
+    }
+
+    public double decimal(String option, double fallback) {
+        Optional<String> value = value(option);
+        try {
+            return value.isEmpty() ? fallback : Double.parseDouble(value.get());
+        } catch (NumberFormatException invalid) {
+            throw new MisuseException(option + " needs a number, not '" + value.get() + "'");
+        }
     }
 
     public OptionalInt number(String option) {

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.broker.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.client.cli.words.Parser;
+import io.tailrace.client.cli.words.TypedCommand;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class CommandsTest {
+
+    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    private final PrintStream out = new PrintStream(printed, true, UTF_8);
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "start -c node.properties -o a=1 -o a=x=y,z -o empty=",
+                "start --override a=x=y,z --config node.properties --override empty=",
+                "start --config=node.properties --override=a=x=y,z -o=empty=",
+                "start -cnode.properties -oa=x=y,z -oempty="
+            })
+    void readsEachSpellingOfTheConfiguration(String line) {
+        Parser.Parsed parsed =
+                Parser.withoutAliases(List.of(StartCommand.verb()), List.of()).parse(List.of(line.split(" ")));
+
+        ConfigOptions options = ConfigOptions.of(
+                new TypedCommand(parsed.verb(), parsed.words(), parsed.options(), Map.of(), System.in, out, out));
+
+        assertThat(options).isEqualTo(new ConfigOptions(Path.of("node.properties"), Map.of("a", "x=y,z", "empty", "")));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            start -o                 | -o needs a value
+            start -o key             | needs NAME=VALUE, not 'key'
+            start -c a -c b          | --config takes one file
+            start --overide a=1      | did you mean --override?
+            start now                | takes nothing more, not 'now'
+            restore list             | takes nothing more, not 'list'
+            bench gateway --pid abc  | --pid needs a number, not 'abc'
+            bench gateway --rate x   | --rate needs a number, not 'x'
+            """)
+    void namesTheMistake(String line, String expected) {
+        assertThat(Commands.run(out, out, line.split(" "))).isEqualTo(2);
+        assertThat(printed.toString(UTF_8)).contains(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            start --help       | --override KEY=VALUE
+            help stop          | Stops the brokers
+            restore -h         | --from PLACE
+            bench --help=true  | --against-pid
+            help bench gateway | --full-rate
+            """)
+    void printsHelp(String line, String expected) {
+        assertThat(Commands.run(out, out, line.split(" "))).isZero();
+        assertThat(printed.toString(UTF_8)).contains("Usage: tailrace", expected);
+    }
+}
