@@ -64,7 +64,9 @@ final class EarlierBackupIT {
                 .contains("Restored node 1", "and 1 markers")
                 .doesNotContain("Warning");
 
-        try (BrokerFixture node = BrokerFixture.start(dir.resolve("new"), backups.settings());
+        // The sample ages, and the offset of its group must not expire.
+        String[] settings = backups.settings("offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
+        try (BrokerFixture node = BrokerFixture.start(dir.resolve("new"), settings);
                 Admin admin = node.admin()) {
             assertThat(records(node, ORDERS))
                     .isEqualTo(IntStream.range(0, 20)

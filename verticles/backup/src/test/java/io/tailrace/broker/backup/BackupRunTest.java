@@ -30,7 +30,7 @@ import org.apache.kafka.common.internals.Topic;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a run does about a store that is not as it should be, and about its own growth. */
+/** A run handles a misconfigured store and partitions without a leader, and limits the growth of its catalog. */
 final class BackupRunTest {
 
     private static final long START_MS = 1_800_000_000_000L;

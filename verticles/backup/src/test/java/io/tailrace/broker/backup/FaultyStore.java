@@ -76,7 +76,7 @@ final class FaultyStore implements ObjectStore {
         throw new IOException("there is no response");
     }
 
-    /** Whether these objects are still there, unchanged. */
+    /** Returns true if these objects still exist unchanged. */
     boolean has(Map<String, byte[]> some) {
         return some.entrySet().stream().allMatch(it -> Arrays.equals(objects.get(it.getKey()), it.getValue()));
     }

@@ -30,7 +30,7 @@ final class ModelLogs implements LeaderLogs {
     /** One batch with one record. */
     record Entry(long offset, int epoch, int key, int value) {}
 
-    /** What a restore must return. */
+    /** The contents of a log that a restore must return. */
     record Expected(boolean hasLeader, boolean isCompacted, long start, List<Entry> entries) {}
 
     private static final class Log {

@@ -24,7 +24,7 @@ record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImag
     private static final long SOURCE_TIMEOUT_MS = 3_000;
 
     /**
-     * Returns a sentence for each kind of data.
+     * Returns a sentence for each kind of data. Fails with a retriable error while a copy has no leader.
      *
      * @param isForAll false if the operator has named the topics, and so expects other data to stay
      */
@@ -32,7 +32,7 @@ record LeftBehind(OwnCluster own, Optional<SourceCluster> source, List<TopicImag
         return sourceEnds().compose(theirs -> own.offsets(own.leaders(copies), MirrorSide.Bound.END)
                 .map(ours -> {
                     List<String> sentences = new ArrayList<>();
-                    add(sentences, "These copies lack records of the source", lagging(theirs, ours.known()));
+                    add(sentences, "These copies lack records of the source", lagging(theirs, ours.all()));
                     add(
                             sentences,
                             "These copies may lack tombstones, so deleted keys may return",

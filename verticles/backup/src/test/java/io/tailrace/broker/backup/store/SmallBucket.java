@@ -18,7 +18,7 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** As much of an S3 server as the store uses, on loopback. It can hang, or fail some requests. */
+/** The subset of an S3 server that the store uses, on loopback. It can hang, or fail some requests. */
 final class SmallBucket {
 
     private static final int PAGE = 2;
