@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <pre>
  * node is    | silent for a session | heartbeat            | wants to be fenced | wants to shut down
- * fenced     | -                    | caught up: unfenced  | -                  | may stop
+ * fenced     | its leaders move     | caught up: unfenced  | -                  | may stop
  * active     | fenced               | -                    | fenced             | leaving: its leaders move; may stop at once if no other is active
  * leaving    | fenced               | -                    | fenced             | fenced, and may stop, when all others have seen the move
  * </pre>
@@ -125,7 +125,11 @@ final class NodeHeartbeats {
             if (broker == null) {
                 sessions.forget(node);
             } else if (!broker.fenced() && node != config.nodeId()) {
+                sessions.expire(node);
                 fence(broker, draft);
+            } else if (broker.fenced() && sessions.expire(node)) {
+                // After a clean stop without a handover, a node registers as fenced but keeps its roles.
+                moves.departed(node, false, draft);
             }
         }
         if (rebalancedMs == Long.MIN_VALUE) {

@@ -57,6 +57,9 @@ public final class Sessions {
     /** Nodes that were registered when this node became the controller, and have sent no heartbeat since. */
     private final Set<Integer> unheard = new HashSet<>();
 
+    /** Nodes whose silence the controller has acted on. */
+    private final Set<Integer> expired = new HashSet<>();
+
     private long checkedMs;
 
     Sessions(Liveness liveness) {
@@ -88,6 +91,7 @@ public final class Sessions {
     void heard(int node, long imageVersion, long nowMs) {
         Session before = sessions.get(node);
         unheard.remove(node);
+        expired.remove(node);
         suspectedMs.remove(node);
         if (ended.remove(node)) {
             firewalled.add(node);
@@ -120,7 +124,13 @@ public final class Sessions {
         return it == null ? 0 : nowMs - it.heardMs();
     }
 
+    /** Marks a silent node. Returns true only once for each silence. */
+    boolean expire(int node) {
+        return expired.add(node);
+    }
+
     void forget(int node) {
+        expired.remove(node);
         sessions.remove(node);
     }
 

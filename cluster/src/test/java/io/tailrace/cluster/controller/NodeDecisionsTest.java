@@ -111,6 +111,31 @@ class NodeDecisionsTest {
         assertThat(startAgain(2, "directory")).isEqualTo(Errors.DUPLICATE_BROKER_REGISTRATION);
     }
 
+    /** The node stopped cleanly while there was no controller, so it still leads when it registers again. */
+    @Test
+    void replacesALeaderThatEndsBetweenItsRegistrationAndItsFirstHeartbeat() {
+        runs(2, "directory");
+        harness.place(1, 2, 1);
+        leadAgain();
+        harness.ask(new RegisterBroker(
+                2,
+                Incarnation.of("directory", ++starts),
+                ControllerHarness.CLUSTER,
+                List.of(),
+                Optional.empty(),
+                epoch(2),
+                Map.of()));
+        assertThat(harness.broker(2).fenced()).isTrue();
+        assertThat(partition().leader()).isEqualTo(2);
+
+        harness.step(new ControllerEvent.Ended(2));
+        harness.step(new ControllerEvent.Ticked());
+        harness.commitAll();
+
+        assertThat(partition().leader()).isEqualTo(1);
+        assertThat(partition().isr()).containsExactly(1);
+    }
+
     private void runs(int node, String directory) {
         assertThat(startAgain(node, directory)).isEqualTo(Errors.NONE);
         fence(node, false);
