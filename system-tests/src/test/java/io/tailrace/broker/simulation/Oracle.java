@@ -5,9 +5,11 @@ import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.log.PartitionLog;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -17,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
  * Checks the invariants of replication inside the nodes, at each election, commit, truncation and deletion. It notices a
  * mistake even if no later fault turns it into a loss.
  *
- * <p>One process leads each epoch, so an offset and its epoch identify a record and all records before it.
+ * <p>One log writes each epoch, so an offset and its epoch identify a record and all records before it.
  */
 final class Oracle {
 
@@ -64,6 +66,7 @@ final class Oracle {
 
     private final SimCluster cluster;
     private final Map<TopicPartition, Partition> partitions = new HashMap<>();
+    private final Set<SimProcess> cleanlyStopped = new HashSet<>();
 
     Oracle(SimCluster cluster) {
         this.cluster = cluster;
@@ -88,11 +91,18 @@ final class Oracle {
         }
     }
 
+    void onCleanShutdown() {
+        cleanlyStopped.add(caller());
+    }
+
+    /** Checks that one process leads an epoch. Its successor may continue the epoch only after a clean shutdown. */
     void onElection(PartitionLog log, int epoch) {
         if (caller() != null) {
             SimProcess earlier = partition(log.topicPartition()).leadersByEpoch.put(epoch, caller());
             require(
-                    earlier == null || earlier.equals(caller()),
+                    earlier == null
+                            || earlier.equals(caller())
+                            || (earlier.host() == caller().host() && cleanlyStopped.contains(earlier)),
                     () -> "TWO_LEADERS: two processes lead " + log.topicPartition() + " in epoch " + epoch);
             checkEligibleReplicas(log.topicPartition());
         }

@@ -10,7 +10,6 @@ import static io.tailrace.broker.simulation.SimFault.POWER_CUT;
 import static io.tailrace.broker.simulation.SimFault.POWER_CUT_OF_ALL;
 import static io.tailrace.broker.simulation.SimFault.REASSIGNMENT;
 import static io.tailrace.broker.simulation.SimFault.RECONFIGURATION;
-import static io.tailrace.broker.simulation.SimFault.RESTART;
 import static io.tailrace.broker.simulation.SimFault.SCALING;
 import static io.tailrace.broker.simulation.SimFault.SLOW_DISK;
 
@@ -82,7 +81,7 @@ record Plan(
     private static Plan exposing(Scenario scenario, SplittableRandom random) {
         Syncs syncs =
                 switch (scenario.mistake()) {
-                    case LATE_FOLLOWER_CLAIMS_SYNC, ELECTIONS_IGNORE_LATE -> Syncs.LATE;
+                    case LATE_FOLLOWER_CLAIMS_SYNC, NO_RESERVE_FOR_LATE_REPLICAS -> Syncs.LATE;
                     case CRASH_TAKEN_FOR_CLEAN_STOP -> Syncs.NEVER;
                     default -> Syncs.ALWAYS;
                 };
@@ -91,12 +90,14 @@ record Plan(
                     case LOST_TRANSACTION_MARKER -> List.of(PARTITION, POWER_CUT, FULL_DISK);
                     case CRASH_TAKEN_FOR_CLEAN_STOP -> List.of(POWER_CUT);
                     case DELETION_BY_OLD_IMAGE -> List.of(REASSIGNMENT, REASSIGNMENT, POWER_CUT_OF_ALL, SCALING);
-                    case RECOPY_WHILE_ELIGIBLE -> List.of(CORRUPTION, RESTART, PARTITION);
+                    case RECOPY_WHILE_ELIGIBLE -> List.of(CORRUPTION, CORRUPTION, REASSIGNMENT);
                     case SHRINK_BEFORE_COMMIT -> List.of(PARTITION, SLOW_DISK);
-                    case LATE_FOLLOWER_CLAIMS_SYNC, ELECTIONS_IGNORE_LATE -> List.of(RESTART, RECONFIGURATION);
+                    case LATE_FOLLOWER_CLAIMS_SYNC -> List.of(SLOW_DISK, RECONFIGURATION);
+                    case NO_RESERVE_FOR_LATE_REPLICAS -> List.of(POWER_CUT_OF_ALL);
                     default -> List.of(KILL, PAUSE, PARTITION);
                 };
-        return of(scenario, random, syncs, 2, faults);
+        int minInSync = scenario.mistake() == Mistake.NO_RESERVE_FOR_LATE_REPLICAS ? 1 : 2;
+        return of(scenario, random, syncs, minInSync, faults);
     }
 
     private static Plan of(

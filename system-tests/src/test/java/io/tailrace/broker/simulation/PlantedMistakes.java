@@ -19,10 +19,12 @@ import io.tailrace.cluster.replication.ReplicaWindow;
 import io.tailrace.cluster.replication.ReplicaWindows;
 import io.tailrace.log.PartitionLog;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -164,13 +166,19 @@ public final class PlantedMistakes {
         return planted == Mistake.RECOPY_WHILE_ELIGIBLE ? List.of() : partition.isr();
     }
 
+    @Replaces(value = ReplicaRoles.class, in = "HostedPartitions")
+    public static boolean isToBeReported(
+            ReplicaRoles roles, TopicIdPartition partition, boolean isReadable, boolean isCorrupt) {
+        return planted != Mistake.RECOPY_WHILE_ELIGIBLE && roles.isToBeReported(partition, isReadable, isCorrupt);
+    }
+
     @Replaces(value = LeaderEvent.FollowerFetched.class, in = "FollowerProgress")
     public static long syncedOffset(LeaderEvent.FollowerFetched<?> fetched) {
         return planted == Mistake.LATE_FOLLOWER_CLAIMS_SYNC ? fetched.fetchOffset() : fetched.syncedOffset();
     }
 
-    @Replaces(value = PartitionImage.class, in = "Leadership")
-    public static List<Integer> late(PartitionImage partition) {
-        return planted == Mistake.ELECTIONS_IGNORE_LATE ? List.of() : partition.late();
+    @Replaces(value = List.class, in = "Leadership.next")
+    public static boolean containsAll(List<?> late, Collection<?> eligible) {
+        return planted != Mistake.NO_RESERVE_FOR_LATE_REPLICAS && late.containsAll(eligible);
     }
 }

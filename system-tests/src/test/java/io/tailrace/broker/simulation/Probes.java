@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.simulation.platform.Replaces;
 import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.log.LogConfig;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
 import io.tailrace.log.journal.JournalPolicy;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -64,6 +68,12 @@ public final class Probes {
     public static boolean belowHighWatermark(FollowerEffect.Truncate truncation) {
         oracle.require(!truncation.belowHighWatermark(), () -> "LOST_COMMIT: " + truncation);
         return truncation.belowHighWatermark();
+    }
+
+    @Replaces(value = CleanShutdown.class, in = "NodeMetadata")
+    public static void leave(Path directory, long brokerEpoch, List<String> directoryIds) throws IOException {
+        CleanShutdown.leave(directory, brokerEpoch, directoryIds);
+        oracle.onCleanShutdown();
     }
 
     /** Journals of the real size would take most of the memory, and would never fill up in a short run. */
