@@ -202,9 +202,9 @@ public final class HostedCoordinator<Q, A, F> {
 
     private void logChange(Errors error) {
         if (error != lastError && error == Errors.NONE) {
-            LOG.info("{} takes records again", partition.topicPartition());
+            LOG.info("the coordinator can append to {} again", partition.topicPartition());
         } else if (error != lastError) {
-            LOG.warn("{} takes no records: {}", partition.topicPartition(), error);
+            LOG.warn("the coordinator cannot append to {}: {}", partition.topicPartition(), error);
         }
         lastError = error;
     }
