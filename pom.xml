@@ -125,9 +125,9 @@
     <test.jvm.args>-Xmx1g -XX:+UseParallelGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:MetaspaceSize=256m -Dio.netty.tryReflectionSetAccessible=true --enable-native-access=ALL-UNNAMED</test.jvm.args>
     <!-- tags of integration tests: which to run, all if empty, and which not -->
     <test.groups/>
-    <test.groups.excluded>browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
-    <!-- At most so many classes of integration tests run at a time. More than three run only while cores are idle: WhileCoresIdle. -->
-    <test.classes.at.a.time>5</test.classes.at.a.time>
+    <test.groups.excluded>cluster | browser | foreign-clients | ecosystem | kafka-peer | share-groups</test.groups.excluded>
+    <!-- Integration test classes that run at a time, in the order of LongestFirst -->
+    <test.classes.at.a.time>3</test.classes.at.a.time>
   </properties>
 
   <dependencyManagement>
@@ -319,6 +319,13 @@
       </properties>
     </profile>
     <profile>
+      <!-- Adds the tests with several nodes or processes, chaos and browsers: docs/testing.md -->
+      <id>cluster</id>
+      <properties>
+        <test.groups.excluded>foreign-clients | ecosystem | kafka-peer</test.groups.excluded>
+      </properties>
+    </profile>
+    <profile>
       <!-- Needs Chromium and chromedriver: docs/testing.md -->
       <id>browser</id>
       <properties>
@@ -474,7 +481,6 @@
             <runOrder>alphabetical</runOrder>
             <properties>
               <configurationParameters>
-                junit.jupiter.extensions.autodetection.enabled=true
                 junit.jupiter.execution.parallel.enabled=true
                 junit.jupiter.execution.parallel.config.executor-service=WORKER_THREAD_POOL
                 junit.jupiter.execution.parallel.mode.default=same_thread
