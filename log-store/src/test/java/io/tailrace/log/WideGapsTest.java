@@ -94,7 +94,7 @@ class WideGapsTest {
     }
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("tailrace.sim.seeds", 50));
+        return LongStream.range(0, Long.getLong("tailrace.seeds", 50));
     }
 
     @ParameterizedTest

@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** {@code -Dtailrace.sessions.seeds=n} runs that many, {@code -Dtailrace.sessions.seed=n} one. */
+/** {@code -Dtailrace.seeds=n} runs that many, {@code -Dtailrace.seed=n} one. */
 class CopySessionTest {
 
     private static final List<Integer> FOLLOWERS = List.of(2, 3);
-    private static final long SEEDS = Long.getLong("tailrace.sessions.seeds", 200);
+    private static final long SEEDS = Long.getLong("tailrace.seeds", 200);
     private static final int STEPS = 300;
 
     /** Whatever happens and gets lost: what leaders and followers do, and when, is the same as if every fetch named every partition. */
     @Test
     void copiesAsIfEveryFetchNamedEveryPartition() {
-        Long one = Long.getLong("tailrace.sessions.seed");
+        Long one = Long.getLong("tailrace.seed");
         long toldInSessions = 0;
         long toldInWholeLists = 0;
         for (long seed = one == null ? 1 : one; seed <= (one == null ? SEEDS : one); seed++) {

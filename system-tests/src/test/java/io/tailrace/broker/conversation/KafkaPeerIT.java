@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Holds many conversations with Apache Kafka and with a node of ours: {@code mvn verify -Pkafka-peer -Dconversations=10000 -Dseed=1}, or
+ * Holds many conversations with Apache Kafka and with a node of ours: {@code mvn verify -Pkafka-peer -Dconversations=10000 -Dtailrace.seed=1}, or
  * {@code -Dseeds=17,42} for these alone.
  *
  * <p>What differs is written to {@code target/conversations.txt}, and all that Kafka answered to {@code target/kafka-answers.txt}, for {@link
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kafka-peer")
 final class KafkaPeerIT {
 
-    private static final long FIRST_SEED = Long.getLong("seed", 1);
+    private static final long FIRST_SEED = Long.getLong("tailrace.seed", 1);
     private static final int COUNT = Integer.getInteger("conversations", 1_000);
     private static final int ENOUGH_FOR_THE_RAREST = 10_000;
     private static final String CHOSEN = System.getProperty("seeds", "");

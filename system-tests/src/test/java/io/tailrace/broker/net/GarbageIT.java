@@ -39,7 +39,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * lose no record and no connection.
  *
  * <p>After two seconds of garbage the process may grow by the memory of requests and by no more. {@code -Dtailrace.garbage.seconds=60} runs longer,
- * {@code -Dtailrace.garbage.seed} repeats a run.
+ * {@code -Dtailrace.seed} repeats a run.
  */
 @Isolated("it measures a process while it takes all of the machine")
 class GarbageIT {
@@ -69,7 +69,7 @@ class GarbageIT {
     @TempDir
     Path dir;
 
-    private final long seed = Long.getLong("tailrace.garbage.seed", System.nanoTime());
+    private final long seed = Long.getLong("tailrace.seed", System.nanoTime());
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private NodeProcess node;
 

@@ -179,19 +179,19 @@ class ConvergenceTest {
 
     @Test
     void convergesToACompleteExclusiveEvenAssignmentFromAnywhere() {
-        long base = Long.getLong("seed", System.nanoTime());
+        long base = Long.getLong("tailrace.seed", System.nanoTime());
         for (int run = 0; run < RUNS; run++) {
             long seed = base + run;
             World world = new World(seed);
             for (int step = 0; step < STEPS; step++) {
                 world.step();
-                String about = "-Dseed=" + seed + " step " + step;
+                String about = "-Dtailrace.seed=" + seed + " step " + step;
                 world.checkExclusive(about);
                 assertThat(world.bench.replayed()).as(about).isEqualTo(world.bench.replicated());
                 assertThat(world.bench.replayedCompacted()).as(about).isEqualTo(world.bench.replicated());
             }
             world.calmDown();
-            String about = "-Dseed=" + seed + " at the end";
+            String about = "-Dtailrace.seed=" + seed + " at the end";
             world.checkExclusive(about);
             world.checkComplete(about);
             Map<ProtocolMember, Set<PartitionId>> settled = new HashMap<>();
