@@ -46,12 +46,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Groups of a cluster of three: whichever node a client begins with, it finds them; they move with their partition, and outlive their coordinator. */
+@Tag("cluster")
 class ClusterGroupsIT {
 
     private static final int PARTITIONS = 6;

@@ -28,6 +28,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * Three nodes as three processes. Records are copied from one topic to another, each portion with its offsets in one transaction.
  * Meanwhile the nodes are killed one after the other. A read_committed consumer finds every record once, and in order.
  */
+@Tag("cluster")
 class ClusterTransactionsIT {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterTransactionsIT.class);

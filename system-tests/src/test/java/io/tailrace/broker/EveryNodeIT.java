@@ -47,10 +47,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An admin client that begins at any one of three nodes gets everything done, and hears the same as from the others. */
+@Tag("cluster")
 class EveryNodeIT {
 
     private static final int NODES = 3;

@@ -33,12 +33,14 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Channels and end users on three nodes, some of which are killed. */
 @Timeout(400)
+@Tag("cluster")
 final class GatewayChannelsIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -28,12 +28,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes as three processes: whatever is asked of the gateway of one of them, wherever it is led. */
 @Timeout(300)
+@Tag("cluster")
 final class GatewayClusterIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -13,12 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Stock Java consumers of either protocol in a group: they share the work, and lose none of it when members or the node die. */
+@Tag("cluster")
 class GroupsIT {
 
     /** {@code -Dtailrace.members=50} makes a large run of it. */

@@ -18,6 +18,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * exporter's own rules for Kafka, which give the same names as those here.
  */
 @DisabledOnOs(OS.WINDOWS)
+@Tag("cluster")
 final class JmxIT {
 
     private static final Path EXPORTER = Path.of("target", "jmx-exporter.jar").toAbsolutePath();

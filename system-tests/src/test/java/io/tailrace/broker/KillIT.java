@@ -20,6 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills a node with signal 9 again and again while an idempotent producer writes to it. Of all that was acknowledged nothing may be missing,
  * doubled or out of order, and each acknowledged record stands at the offset that was acknowledged.
  */
+@Tag("cluster")
 class KillIT {
 
     /** {@code -Dtailrace.kills=50} makes a long run of it. */

@@ -24,10 +24,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The reactive client writes and reads in a group while nodes of the cluster are killed: each record is written once, in order, and none is skipped by the group. */
+@Tag("cluster")
 class ReactiveFailoverIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(120);

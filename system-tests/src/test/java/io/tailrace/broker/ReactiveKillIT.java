@@ -25,6 +25,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Two instances of a service, and the node, are killed with signal 9 again and again. Orders that are billed in transactions are billed once. Those that are worked on by key are worked on in their order, none is left
  * out, and only what was not committed is done again.
  */
+@Tag("cluster")
 class ReactiveKillIT {
 
     /** {@code -Dtailrace.kills=20} makes a long run of it. */

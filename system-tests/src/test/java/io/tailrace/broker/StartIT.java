@@ -24,12 +24,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command {@code start} as a process of its own, with stock Kafka clients against it. */
 @Timeout(120)
+@Tag("cluster")
 final class StartIT {
 
     private static final Pattern ADDRESS = Pattern.compile("  Kafka   (\\S+)");

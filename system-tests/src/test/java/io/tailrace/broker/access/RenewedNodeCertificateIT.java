@@ -20,10 +20,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The certificate that a node shows to others is replaced on disk while the node runs. */
+@Tag("cluster")
 class RenewedNodeCertificateIT {
 
     private static final String HOST = "127.0.0.1";

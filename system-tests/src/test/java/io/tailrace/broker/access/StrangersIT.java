@@ -26,10 +26,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A peer without the cluster's secret, at the three ports that are for nodes. */
+@Tag("cluster")
 class StrangersIT {
 
     private static final String HOST = "127.0.0.1";

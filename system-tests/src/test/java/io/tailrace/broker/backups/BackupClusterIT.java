@@ -33,6 +33,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three nodes are backed up under transactions of both protocols, while their controller stops. {@code -Dtailrace.restores=100} restores more
  * points.
  */
+@Tag("cluster")
 final class BackupClusterIT {
 
     private static final int RESTORES = Integer.getInteger("tailrace.restores", 2);

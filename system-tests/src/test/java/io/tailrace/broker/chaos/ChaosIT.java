@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * Short, with faults that need no rights; {@code bin/chaos} runs it for longer, and with the others.
  */
 @ResourceLock(RootSite.NETWORK)
+@Tag("cluster")
 class ChaosIT {
 
     private static final List<Fault> FAULTS = Fault.parse(System.getProperty("tailrace.chaos.faults", "kill,pause"));

@@ -32,6 +32,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 import org.apache.kafka.common.serialization.ByteBufferSerializer;
 import org.apache.kafka.common.serialization.VoidSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * and between two records read. Or when all nodes are killed at once: from their start until a record is acknowledged, and one
  * read. The times are printed but not asserted, as they depend on the machine. The test asserts that nothing is lost.
  */
+@Tag("cluster")
 class FailoverIT {
 
     private static final int TIMES = Integer.getInteger("tailrace.chaos.times", 2);

@@ -19,10 +19,12 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Node;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What container platforms do to nodes: they remove them without notice, and start them again with old or wrong volumes. */
+@Tag("cluster")
 class RemovedNodesIT {
 
     private static final String[] SETTINGS = {

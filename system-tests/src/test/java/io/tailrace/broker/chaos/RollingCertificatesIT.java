@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * consumer must not notice. {@code bin/chaos certificates}; a dozen restarts take minutes.
  */
 @EnabledIfSystemProperty(named = "tailrace.chaos.certificates", matches = "true")
+@Tag("cluster")
 class RollingCertificatesIT {
 
     private static final int NODES = 3;

@@ -27,6 +27,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Small in the build; {@code bin/chaos rolling --nodes 5 --partitions 2000} for more.
  */
+@Tag("cluster")
 class RollingIT {
 
     private static final int NODES = Integer.getInteger("tailrace.chaos.nodes", 3);

@@ -43,6 +43,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.LongSerializer;
 import org.apache.kafka.common.serialization.VoidSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * {@code --sarama true} also reads the lag of the consumer every second.
  */
 @ResourceLock(RootSite.NETWORK)
+@Tag("cluster")
 class ScalingIT {
 
     private static final int NODES = Integer.getInteger("tailrace.chaos.nodes", 5);

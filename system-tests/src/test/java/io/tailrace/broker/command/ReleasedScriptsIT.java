@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scripts that were written for earlier releases work: commands, HTTP routes and server-sent events. Each release adds one, which then stays as it is. */
 @DisabledOnOs(OS.WINDOWS)
+@Tag("cluster")
 final class ReleasedScriptsIT {
 
     private static final Path SCRIPTS = Path.of("src", "test", "resources", "released");

@@ -30,6 +30,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * {@code -Dtailrace.seed} repeats a run.
  */
 @Isolated("it measures a process while it takes all of the machine")
+@Tag("cluster")
 class GarbageIT {
 
     private static final int SECONDS = Integer.getInteger("tailrace.garbage.seconds", 15);

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.tools;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The example at the beginning of each guide works as written, and prints what the page shows. */
 @Timeout(600)
+@Tag("cluster")
 final class GuidesIT {
 
     @ParameterizedTest

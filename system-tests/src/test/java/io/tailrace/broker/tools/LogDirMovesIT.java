@@ -28,10 +28,12 @@ import org.apache.kafka.common.errors.LogDirNotFoundException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica moves to the other log directory of its node, as Apache Kafka's tools ask for it. */
+@Tag("cluster")
 class LogDirMovesIT {
 
     private static final TopicPartition MOVED = new TopicPartition("moved", 0);

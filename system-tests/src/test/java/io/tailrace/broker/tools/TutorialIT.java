@@ -14,9 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The commands of Kafka tutorials, letter by letter except for the ports. */
+@Tag("cluster")
 class TutorialIT {
 
     private static Installation installation;

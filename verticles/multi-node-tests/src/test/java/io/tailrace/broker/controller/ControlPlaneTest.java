@@ -30,6 +30,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The control plane of a node on its real log. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("cluster")
 class ControlPlaneTest {
 
     private static final Endpoint ENDPOINT = new Endpoint("PLAINTEXT", "PLAINTEXT", "localhost", 9092);

@@ -28,10 +28,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** The membership port and the event bus disconnect a peer that does not authenticate as a node, and keep real nodes. */
+@Tag("cluster")
 class StrangersTest {
 
     private static final String HOST = "127.0.0.1";

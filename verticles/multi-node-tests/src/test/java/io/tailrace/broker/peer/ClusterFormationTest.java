@@ -22,12 +22,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Cluster ports of nodes without data, each on an address of its own on loopback. */
 @EnabledOnOs(OS.LINUX) // where all of 127/8 is loopback
+@Tag("cluster")
 class ClusterFormationTest {
 
     private static final String NAME = "nodes";

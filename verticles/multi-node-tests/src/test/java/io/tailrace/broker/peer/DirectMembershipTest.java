@@ -52,10 +52,12 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Buses of several nodes in one process, with a real Hazelcast between them. */
+@Tag("cluster")
 class DirectMembershipTest {
 
     private static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);

@@ -28,10 +28,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** What a voter learns of others by not reaching them. */
+@Tag("cluster")
 class QuorumTransportTest {
 
     private static final NodeTls TLS = NodeTls.of("a secret of the test", NodeTls.Mode.AUTO);

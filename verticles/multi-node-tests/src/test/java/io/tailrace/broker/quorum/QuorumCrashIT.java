@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a process that writes the metadata log, with SIGKILL and at any moment, and looks for what it had been promised. */
+@Tag("cluster")
 class QuorumCrashIT {
 
     private static final int ROUNDS = 4;

@@ -23,10 +23,12 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads records that the node wrote before its restart, so that none of them counts as cached. */
+@Tag("cluster")
 class ColdReadsTest {
 
     private static final int PAGE_BYTES = 4096;

@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What nodes exchange about partitions that change, and about those that do not. */
+@Tag("cluster")
 class CopyingInSessionsTest {
 
     private static final String TOPIC = "many";

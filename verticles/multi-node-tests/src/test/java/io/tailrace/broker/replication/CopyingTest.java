@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Three nodes' log shards, copying from each other over a wire that can be cut. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("cluster")
 class CopyingTest {
 
     private static final String TOPIC = "copied";

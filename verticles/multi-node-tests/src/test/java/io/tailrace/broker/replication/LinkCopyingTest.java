@@ -18,9 +18,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes' log shards, copying from each other by real sockets. */
+@Tag("cluster")
 class LinkCopyingTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);

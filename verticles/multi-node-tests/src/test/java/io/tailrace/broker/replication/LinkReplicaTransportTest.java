@@ -39,9 +39,11 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader and its followers, by real sockets. */
+@Tag("cluster")
 class LinkReplicaTransportTest {
 
     private static final String SECRET = "a secret of the test";

@@ -23,10 +23,12 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The moments after an election, on node 1. The test plays nodes 2 and 3. */
+@Tag("cluster")
 class NewLeaderTest {
 
     @TempDir

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Flipped bits in segments that no client reads, on three nodes' log shards with real files. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("cluster")
 class ScrubTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);
