@@ -32,7 +32,7 @@ public enum Mistake {
     LEADERSHIP_BEFORE_REGISTRATION,
     /** A node that replays the metadata log deletes a log because of an old image. */
     DELETION_BY_OLD_IMAGE,
-    /** A corrupt log is deleted without a report, so its replica may still be elected. */
+    /** A corrupt log is deleted at the next image, without a report, while its replica may still be elected. */
     RECOPY_WHILE_ELIGIBLE,
     /** A late follower reports written records as synced. */
     LATE_FOLLOWER_CLAIMS_SYNC,

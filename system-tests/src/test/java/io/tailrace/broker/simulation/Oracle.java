@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import java.util.Optional;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.log.PartitionLog;
@@ -78,6 +79,10 @@ final class Oracle {
 
     private SimProcess caller() {
         return cluster.scheduler.currentProcess();
+    }
+
+    Optional<Host> callingHost() {
+        return Optional.ofNullable(caller()).flatMap(process -> cluster.host(process.host()));
     }
 
     /** Records the state of a log of the calling node. */

@@ -90,7 +90,7 @@ record Plan(
                     case LOST_TRANSACTION_MARKER -> List.of(PARTITION, POWER_CUT, FULL_DISK);
                     case CRASH_TAKEN_FOR_CLEAN_STOP -> List.of(POWER_CUT);
                     case DELETION_BY_OLD_IMAGE -> List.of(REASSIGNMENT, REASSIGNMENT, POWER_CUT_OF_ALL, SCALING);
-                    case RECOPY_WHILE_ELIGIBLE -> List.of(CORRUPTION, CORRUPTION, REASSIGNMENT);
+                    case RECOPY_WHILE_ELIGIBLE -> List.of(CORRUPTION, CORRUPTION, RECONFIGURATION);
                     case SHRINK_BEFORE_COMMIT -> List.of(PARTITION, SLOW_DISK);
                     case LATE_FOLLOWER_CLAIMS_SYNC -> List.of(SLOW_DISK, RECONFIGURATION);
                     case NO_RESERVE_FOR_LATE_REPLICAS -> List.of(POWER_CUT_OF_ALL);
@@ -147,7 +147,7 @@ record Plan(
             settings.put("segment.bytes", "1048576");
             settings.put("retention.bytes", "1048576");
         } else {
-            settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, "16384");
+            settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, "10240");
             if (syncs == Syncs.LATE) {
                 settings.put(LateSyncs.KEY, "true");
             } else if (syncs == Syncs.NEVER) {

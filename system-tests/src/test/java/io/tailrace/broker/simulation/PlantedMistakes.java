@@ -35,6 +35,7 @@ public final class PlantedMistakes {
 
     private static SimCluster cluster;
     private static Mistake planted;
+    private static int fallingEpoch;
 
     /** The high watermark of the follower that takes the next step. */
     private static long followerHighWatermark;
@@ -164,6 +165,12 @@ public final class PlantedMistakes {
     @Replaces(value = PartitionImage.class, in = "ReplicaRoles.isLedByOtherAndIneligible")
     public static List<Integer> isr(PartitionImage partition) {
         return planted == Mistake.RECOPY_WHILE_ELIGIBLE ? List.of() : partition.isr();
+    }
+
+    /** Lets each comparison of the new leader epoch with the old one see an increase. */
+    @Replaces(value = PartitionImage.class, in = "ReplicaRoles.mayBeRecopied")
+    public static int leaderEpoch(PartitionImage partition) {
+        return planted == Mistake.RECOPY_WHILE_ELIGIBLE ? --fallingEpoch : partition.leaderEpoch();
     }
 
     @Replaces(value = ReplicaRoles.class, in = "HostedPartitions")

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
+import io.tailrace.log.disk.StorageException;
+import io.tailrace.log.LogFailure;
+import java.util.function.Consumer;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.simulation.platform.Replaces;
 import io.tailrace.cluster.replication.FollowerEffect;
@@ -68,6 +71,15 @@ public final class Probes {
     public static boolean belowHighWatermark(FollowerEffect.Truncate truncation) {
         oracle.require(!truncation.belowHighWatermark(), () -> "LOST_COMMIT: " + truncation);
         return truncation.belowHighWatermark();
+    }
+
+    @Replaces(value = ShardLog.class, in = "Housekeeping")
+    public static boolean recoverNext(ShardLog shard, Consumer<LogFailure> onFailure) {
+        return shard.recoverNext(onFailure.andThen(failure -> {
+            if (failure.cause().kind() == StorageException.Kind.NO_SPACE) {
+                oracle.callingHost().ifPresent(Host::restartWhenDiskHasRoom);
+            }
+        }));
     }
 
     @Replaces(value = CleanShutdown.class, in = "NodeMetadata")

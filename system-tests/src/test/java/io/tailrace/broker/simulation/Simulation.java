@@ -25,7 +25,7 @@ public final class Simulation {
 
     private static final long CHECK_INTERVAL_MS = 250;
 
-    /** Under overload, each client must succeed once in this time. */
+    /** Under overload, each client must complete a request in this time. */
     private static final long MAX_STALL_MS = 15_000;
 
     private final Scheduler scheduler;
@@ -66,7 +66,7 @@ public final class Simulation {
                 () -> Future.all(operator.createTopic(Plan.EVENTS), operator.createTopic(Plan.BULK)),
                 List::of);
         workload.start();
-        await("the clients do not start", () -> workload.stalledSince(0));
+        await("the clients do not start", () -> workload.failingSince(0));
         scheduler.everyMs(CHECK_INTERVAL_MS, cluster.oracle::checkAllEligibleReplicas);
         Scenario scenario = cluster.plan.scenario();
         switch (scenario.kind()) {
@@ -111,7 +111,7 @@ public final class Simulation {
         scheduler.log("RECOVERY");
         await("replicas do not catch up", cluster::defects);
         long recoveredMs = scheduler.nowMs();
-        await("clients do not succeed again", () -> workload.stalledSince(recoveredMs));
+        await("clients do not succeed again", () -> workload.failingSince(recoveredMs));
         await("clients do not finish", workload::stop, cluster::defects);
         await("a transaction stays open, or records are missing", workload::readAll, cluster::defects);
         await("replicas do not catch up", cluster::defects);

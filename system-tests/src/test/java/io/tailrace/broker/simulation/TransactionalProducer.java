@@ -113,11 +113,14 @@ final class TransactionalProducer {
 
     /** Without an epoch for each transaction, a delayed request could join the next one. So only one attempt is safe. */
     private Future<Errors> then(Future<Errors> previous, Supplier<Future<Errors>> request) {
-        return previous.compose(error -> error != Errors.NONE
-                ? previous
-                : client.retry(20, () -> Client.orNetworkError(request.get())
-                        .map(it ->
-                                it == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : it)));
+        Supplier<Future<Errors>> attempt = () -> Client.orNetworkError(request.get())
+                .map(error -> error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
+        return previous.compose(error -> error != Errors.NONE ? previous : client.retry(20, attempt))
+                .onSuccess(error -> {
+                    if (error == Errors.NONE) {
+                        workload.onStep(activity);
+                    }
+                });
     }
 
     private Future<Errors> addPartition(TopicPartition partition) {

@@ -23,6 +23,7 @@ final class Workload {
     private final List<Operation> history = new ArrayList<>();
     private final Map<TopicPartition, Long> acknowledgedEnds = new HashMap<>();
     private final Map<String, Long> lastSuccessMs = new TreeMap<>();
+    private final Map<String, Long> lastStepMs = new TreeMap<>();
     private final List<Future<?>> clients = new ArrayList<>();
     private long lastValue;
     private boolean isRunning = true;
@@ -141,13 +142,28 @@ final class Workload {
     }
 
     void onSuccess(String activity) {
+        onStep(activity);
         lastSuccessMs.put(activity, nowMs());
         cluster.count(activity);
     }
 
+    /** Records that one of the several requests of an activity has succeeded. */
+    void onStep(String activity) {
+        lastStepMs.put(activity, nowMs());
+    }
+
     /** Returns the activities that have not succeeded since then. */
+    List<String> failingSince(long sinceMs) {
+        return olderThan(sinceMs, lastSuccessMs);
+    }
+
+    /** Returns the activities of which not even a step has succeeded since then. */
     List<String> stalledSince(long sinceMs) {
-        return lastSuccessMs.entrySet().stream()
+        return olderThan(sinceMs, lastStepMs);
+    }
+
+    private static List<String> olderThan(long sinceMs, Map<String, Long> times) {
+        return times.entrySet().stream()
                 .filter(activity -> activity.getValue() < sinceMs)
                 .map(activity -> "no " + activity.getKey() + " since " + activity.getValue() + " ms")
                 .toList();
