@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.SyncTicket.Place;
 import io.tailrace.log.disk.SharedFile;
 import io.tailrace.log.epoch.EpochStart;
@@ -129,7 +130,14 @@ final class LogTickets {
      */
     private long collectDerived(SyncTicket ticket, boolean closing) {
         LoadedLog loaded = state.loaded();
-        loaded.segments().flushLateAborted();
+        try {
+            loaded.segments().flushChangedAborted();
+        } catch (StorageException e) {
+            if (e.kind() != StorageException.Kind.NO_SPACE) {
+                throw e;
+            }
+            return SyncTicket.NO_SNAPSHOT; // recovery rebuilds the indexes from the previous snapshot
+        }
         byte[] snapshot =
                 ProducerSnapshot.encode(loaded.producers().remembered()).array();
         long offset = loaded.producers().endOffset();

@@ -120,6 +120,30 @@ class ShardLogTest {
         assertThat(reopened.abortedTransactions(0, 4)).hasSize(1);
     }
 
+    /** The producer snapshot of a new segment lies behind that segment's first batches. */
+    @Test
+    void knowsAfterACrashWhatWasAbortedInTheTurnThatBeganItsSegment() {
+        ShardLog shard = open();
+        PartitionLog log = shard.create(T0, ID, SMALL, 0);
+        ByteBuffer marker = Batches.marker(7, 0, true, 1);
+        marker.putLong(0, 3);
+        for (ByteBuffer batch : List.of(
+                Batches.transactional(7, 0, 0, 2),
+                Batches.at(2, 0, Batches.record(0, null, "x".repeat(990))),
+                marker)) {
+            log.append(batch, 0, AppendOrigin.REPLICATION, TransactionTerms.NONE, 0);
+        }
+        commit(shard);
+        shard.tick(1_000_000);
+        commit(shard); // writes a checkpoint
+        assertThat(directory.resolve("t-0/00000000000000000003.log")).exists();
+        assertThat(log.abortedTransactions(0, 4)).hasSize(1);
+
+        PartitionLog reopened = open().partition(T0).orElseThrow();
+
+        assertThat(reopened.abortedTransactions(0, 4)).hasSize(1);
+    }
+
     @Test
     void segmentsAreKafkas() throws IOException {
         ShardLog shard = open();

@@ -246,12 +246,13 @@ public final class Segments {
     }
 
     /**
-     * Writes the transaction indexes that changed after their segment was sealed, for the next sync. Call it before
-     * writing a producer snapshot, because recovery replays no marker below a snapshot.
+     * Writes the transaction indexes that have changed, for the next sync. Call it before writing a producer snapshot,
+     * because recovery replays no marker below a snapshot. That includes markers in the active segment.
      */
-    public void flushLateAborted() {
+    public void flushChangedAborted() {
         lateAborted.forEach(this::flushAborted);
         lateAborted.clear();
+        flushAborted(active());
     }
 
     private void flushAborted(Segment segment) {
