@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Completes decided transactions: takes them from each coordinator, writes their markers, and reports back. Each
- * transaction has at most one writer at a time, because a repeated marker could end the same producer's next
+ * transaction has at most one writer in each leader epoch, because a repeated marker could end the same producer's next
  * transaction.
  */
 final class Endings {
@@ -30,10 +30,21 @@ final class Endings {
 
     private static final long RETRY_BACKOFF_MS = 100;
 
+    /**
+     * A coordinator in one leader epoch. A new epoch on the same node is like one on another node: it writes all
+     * outstanding markers again, which fences the writers of the old epoch.
+     */
+    private record Term(HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, int epoch) {
+
+        boolean isCurrent() {
+            return coordinator.leaderEpoch() == epoch;
+        }
+    }
+
     private final Vertx vertx;
     private final MarkerWriter markers;
     private final MarkerGate gate;
-    private final Map<HostedCoordinator<?, ?, ?>, Set<String>> inProgress = new HashMap<>();
+    private final Map<Term, Set<String>> inProgress = new HashMap<>();
     private final Set<HostedCoordinator<?, ?, ?>> polling = new HashSet<>();
 
     Endings(Vertx vertx, MarkerWriter markers, MarkerGate gate) {
@@ -47,12 +58,13 @@ final class Endings {
         if (!coordinator.isActive() || !polling.add(coordinator)) {
             return;
         }
+        Term term = new Term(coordinator, coordinator.leaderEpoch());
         coordinator.request(
-                new TakeEnding(inProgress.getOrDefault(coordinator, Set.of())),
+                new TakeEnding(inProgress.getOrDefault(term, Set.of())),
                 new HostedCoordinator.Callbacks<>(
                         answer -> {
                             polling.remove(coordinator);
-                            ((TransactionAnswer.Ending) answer).transactions().forEach(it -> end(coordinator, it));
+                            ((TransactionAnswer.Ending) answer).transactions().forEach(it -> end(term, it));
                             serve(coordinator);
                         },
                         error -> {
@@ -62,26 +74,27 @@ final class Endings {
                         }));
     }
 
-    private void end(
-            HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, Transaction transaction) {
-        int epoch = coordinator.leaderEpoch();
-        inProgress.computeIfAbsent(coordinator, first -> new HashSet<>()).add(transaction.transactionalId());
+    private void end(Term term, Transaction transaction) {
+        inProgress.computeIfAbsent(term, first -> new HashSet<>()).add(transaction.transactionalId());
         Set<TopicPartition> pending = ConcurrentHashMap.newKeySet();
         pending.addAll(transaction.partitions());
-        gate.pass(pending, () -> markers.write(transaction, pending, epoch, () -> coordinator.leaderEpoch() == epoch))
+        gate.pass(pending, () -> markers.write(transaction, pending, term.epoch(), term::isCurrent))
                 .onSuccess(written -> {
                     if (written) {
-                        report(coordinator, transaction);
+                        report(term, transaction);
                     } else {
-                        drop(coordinator, transaction);
+                        drop(term, transaction);
                     }
                 });
     }
 
-    private void report(
-            HostedCoordinator<TransactionRequest, TransactionAnswer, Decided> coordinator, Transaction transaction) {
+    private void report(Term term, Transaction transaction) {
+        if (!term.isCurrent()) {
+            drop(term, transaction); // the report could complete the producer's next transaction
+            return;
+        }
         Told told = new Told(transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
-        coordinator.request(
+        term.coordinator().request(
                 told,
                 new HostedCoordinator.Callbacks<>(
                         answer -> {
@@ -92,22 +105,22 @@ final class Endings {
                                         transaction,
                                         error);
                             }
-                            drop(coordinator, transaction);
+                            drop(term, transaction);
                         },
                         error -> {
-                            if (coordinator.isActive()) {
-                                vertx.setTimer(RETRY_BACKOFF_MS, again -> report(coordinator, transaction));
+                            if (term.coordinator().isActive()) {
+                                vertx.setTimer(RETRY_BACKOFF_MS, again -> report(term, transaction));
                             } else {
                                 // The next coordinator completes it again, even if that is this node.
-                                drop(coordinator, transaction);
+                                drop(term, transaction);
                             }
                         }));
     }
 
-    private void drop(HostedCoordinator<?, ?, ?> coordinator, Transaction transaction) {
-        Set<String> ids = inProgress.get(coordinator);
+    private void drop(Term term, Transaction transaction) {
+        Set<String> ids = inProgress.get(term);
         if (ids != null && ids.remove(transaction.transactionalId()) && ids.isEmpty()) {
-            inProgress.remove(coordinator);
+            inProgress.remove(term);
         }
     }
 }
