@@ -147,7 +147,7 @@ record Plan(
             settings.put("segment.bytes", "1048576");
             settings.put("retention.bytes", "1048576");
         } else {
-            settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, "10240");
+            settings.put(TopicSettings.INTERNAL_SEGMENT_BYTES, "16384");
             if (syncs == Syncs.LATE) {
                 settings.put(LateSyncs.KEY, "true");
             } else if (syncs == Syncs.NEVER) {

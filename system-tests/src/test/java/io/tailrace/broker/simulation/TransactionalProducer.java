@@ -238,6 +238,8 @@ final class TransactionalProducer {
                 nowMs,
                 outcome,
                 sends.stream().map(Operation.Send::value).toList()));
+        workload.scheduler().log("TRANSACTION " + transactionalId + " " + outcome + " "
+                + sends.stream().map(it -> it.partition() + "@" + Math.max(-1, it.offset())).toList());
         sends.clear();
         if (offset >= 0) {
             workload.add(new Operation.Commit(client.id, group, SOURCE, offset, nowMs, outcome));
