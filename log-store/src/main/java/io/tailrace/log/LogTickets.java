@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.log;
 
-import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.SyncTicket.Place;
 import io.tailrace.log.disk.SharedFile;
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.epoch.EpochStart;
 import io.tailrace.log.epoch.LeaderEpochs;
 import io.tailrace.log.producer.ProducerSnapshot;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
-import java.util.Optional;
 import io.tailrace.broker.simulation.platform.SimProcess;
 import io.tailrace.cluster.metadata.PartitionImage;
 import io.tailrace.log.PartitionLog;
@@ -10,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;

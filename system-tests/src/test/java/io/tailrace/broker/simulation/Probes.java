@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.simulation;
 
-import io.tailrace.log.disk.StorageException;
-import io.tailrace.log.LogFailure;
-import java.util.function.Consumer;
 import io.tailrace.broker.controller.CleanShutdown;
 import io.tailrace.broker.simulation.platform.Replaces;
 import io.tailrace.cluster.replication.FollowerEffect;
 import io.tailrace.log.LogConfig;
+import io.tailrace.log.LogFailure;
 import io.tailrace.log.PartitionLog;
 import io.tailrace.log.ShardLog;
+import io.tailrace.log.disk.StorageException;
 import io.tailrace.log.journal.JournalPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 

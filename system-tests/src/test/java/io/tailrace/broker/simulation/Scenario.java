@@ -26,6 +26,7 @@ public record Scenario(Kind kind, long seed, long durationMs, Mistake mistake) {
     /** Returns a scenario with a planted mistake, and with the faults that expose it. */
     public static Scenario of(long seed, Mistake mistake) {
         long durationMs = mistake == Mistake.RECOPY_WHILE_ELIGIBLE ? 80_000 : 40_000; // segments must close first
-        return new Scenario(mistake == Mistake.NO_BACK_PRESSURE ? Kind.OVERLOAD : Kind.FAULTS, seed, durationMs, mistake);
+        return new Scenario(
+                mistake == Mistake.NO_BACK_PRESSURE ? Kind.OVERLOAD : Kind.FAULTS, seed, durationMs, mistake);
     }
 }

@@ -114,7 +114,8 @@ final class TransactionalProducer {
     /** Without an epoch for each transaction, a delayed request could join the next one. So only one attempt is safe. */
     private Future<Errors> then(Future<Errors> previous, Supplier<Future<Errors>> request) {
         Supplier<Future<Errors>> attempt = () -> Client.orNetworkError(request.get())
-                .map(error -> error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
+                .map(error ->
+                        error == Errors.NETWORK_EXCEPTION && !hasOwnEpochs ? Errors.TRANSACTION_ABORTABLE : error);
         return previous.compose(error -> error != Errors.NONE ? previous : client.retry(20, attempt))
                 .onSuccess(error -> {
                     if (error == Errors.NONE) {
@@ -238,8 +239,11 @@ final class TransactionalProducer {
                 nowMs,
                 outcome,
                 sends.stream().map(Operation.Send::value).toList()));
-        workload.scheduler().log("TRANSACTION " + transactionalId + " " + outcome + " "
-                + sends.stream().map(it -> it.partition() + "@" + Math.max(-1, it.offset())).toList());
+        workload.scheduler()
+                .log("TRANSACTION " + transactionalId + " " + outcome + " "
+                        + sends.stream()
+                                .map(it -> it.partition() + "@" + Math.max(-1, it.offset()))
+                                .toList());
         sends.clear();
         if (offset >= 0) {
             workload.add(new Operation.Commit(client.id, group, SOURCE, offset, nowMs, outcome));

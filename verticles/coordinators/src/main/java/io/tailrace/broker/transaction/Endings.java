@@ -94,27 +94,28 @@ final class Endings {
             return;
         }
         Told told = new Told(transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
-        term.coordinator().request(
-                told,
-                new HostedCoordinator.Callbacks<>(
-                        answer -> {
-                            Errors error = ((TransactionAnswer.Done) answer).error();
-                            if (error != Errors.NONE) {
-                                LOG.warn(
-                                        "the coordinator rejected the completion of a transaction: {}: {}",
-                                        transaction,
-                                        error);
-                            }
-                            drop(term, transaction);
-                        },
-                        error -> {
-                            if (term.coordinator().isActive()) {
-                                vertx.setTimer(RETRY_BACKOFF_MS, again -> report(term, transaction));
-                            } else {
-                                // The next coordinator completes it again, even if that is this node.
-                                drop(term, transaction);
-                            }
-                        }));
+        term.coordinator()
+                .request(
+                        told,
+                        new HostedCoordinator.Callbacks<>(
+                                answer -> {
+                                    Errors error = ((TransactionAnswer.Done) answer).error();
+                                    if (error != Errors.NONE) {
+                                        LOG.warn(
+                                                "the coordinator rejected the completion of a transaction: {}: {}",
+                                                transaction,
+                                                error);
+                                    }
+                                    drop(term, transaction);
+                                },
+                                error -> {
+                                    if (term.coordinator().isActive()) {
+                                        vertx.setTimer(RETRY_BACKOFF_MS, again -> report(term, transaction));
+                                    } else {
+                                        // The next coordinator completes it again, even if that is this node.
+                                        drop(term, transaction);
+                                    }
+                                }));
     }
 
     private void drop(Term term, Transaction transaction) {
