@@ -15,7 +15,10 @@ final class AckLedger {
 
     private static final int FIRST_SIZE = 64;
 
-    /** Offsets of records that have arrived, in order, from the first that is not acknowledged on: a ring. Acknowledged are those that are complemented. */
+    /**
+     * A ring of the delivered offsets in order, starting at the first unacknowledged one. An acknowledged offset is
+     * stored as its bitwise complement.
+     */
     private long[] offsets = new long[FIRST_SIZE];
 
     private int first;
@@ -24,10 +27,10 @@ final class AckLedger {
     private long next;
     private long committed;
 
-    /** Records that the user has and that are not acknowledged. */
+    /** The number of records that the application has received and not acknowledged. */
     private int inWork;
 
-    /** Records that are acknowledged and wait for an earlier one. */
+    /** The number of acknowledged records behind the first unacknowledged one. */
     private int ahead;
 
     private boolean handsOut = true;
@@ -36,29 +39,28 @@ final class AckLedger {
     private boolean isLateTold;
     private final Promise<Void> idle = Promise.promise();
 
-    /** The first open record when that was last looked at. */
+    /** The first unacknowledged offset at the last call of {@link #isStuck}. */
     private long oldest = -1;
 
     private long oldestSinceMs;
     private boolean isStuckTold;
 
-    /** @param offset of the first record that will be delivered */
+    /** @param offset the offset of the first record to deliver */
     AckLedger(long offset) {
         this(offset, true);
     }
 
-    /** @param isCommitted whether the group knows the offset already */
+    /** @param isCommitted true if the group has already committed that offset */
     AckLedger(long offset, boolean isCommitted) {
         next = offset;
         committed = isCommitted ? offset : -1;
     }
 
-    /** Records are here; the user does not have them yet. */
+    /** Registers fetched records before the application receives them. */
     synchronized void delivered(List<Record> records) {
         records.forEach(record -> delivered(record.offset()));
     }
 
-    /** As {@link #delivered(List)}, for one. */
     synchronized void delivered(long offset) {
         if (count == offsets.length) {
             long[] larger = new long[2 * count];
@@ -77,15 +79,15 @@ final class AckLedger {
         next = Math.max(next, offset);
     }
 
-    /** Returns true once the partition is on its way to another member. */
+    /** Returns true once the partition is being revoked. */
     synchronized boolean isRevoked() {
         return !handsOut;
     }
 
     /**
-     * The user gets the next record.
+     * Counts the next record as passed to the application.
      *
-     * @return false if it is not to be handed out any more: the partition goes to another member, which begins with it
+     * @return false if the partition is being revoked; its next owner starts with this record
      */
     boolean begin() {
         return begin(1);
@@ -99,7 +101,7 @@ final class AckLedger {
         return handsOut;
     }
 
-    /** @return false if the partition is another member's by now */
+    /** Acknowledges a record. Returns false if the partition is lost. */
     boolean acknowledged(long offset) {
         boolean isLast;
         synchronized (this) {
@@ -108,7 +110,7 @@ final class AckLedger {
             }
             int index = find(offset);
             if (index < 0) {
-                return true; // for the second time
+                return true; // already acknowledged
             }
             offsets[slot(index)] = ~offset;
             ahead++;
@@ -126,7 +128,7 @@ final class AckLedger {
         return true;
     }
 
-    /** As {@link #acknowledged}, for all records up to this one: the user has had them. */
+    /** Like {@link #acknowledged}, for this record and all earlier ones. */
     boolean acknowledgedUpTo(long offset) {
         boolean isLast;
         synchronized (this) {
@@ -150,7 +152,7 @@ final class AckLedger {
         return true;
     }
 
-    /** The user is through with a record that stays open: it is to come again. */
+    /** Notes that the application has stopped working on a record without acknowledging it. */
     void giveUp() {
         boolean isLast;
         synchronized (this) {
@@ -162,11 +164,11 @@ final class AckLedger {
         }
     }
 
-    /** Where an open record is in the ring; -1 if it is not there or acknowledged. */
+    /** Returns the index of an unacknowledged offset in the ring, or -1. */
     private int find(long offset) {
         long guess = count == 0 ? -1 : offset - offsets[first];
         if (guess >= 0 && guess < count && offsets[slot((int) guess)] == offset) {
-            return (int) guess; // no offset between is missing, as is usual
+            return (int) guess; // the usual case: offsets without gaps
         }
         int low = 0;
         int high = count - 1;
@@ -190,7 +192,10 @@ final class AckLedger {
         return (first + index) & (offsets.length - 1);
     }
 
-    /** Hands out nothing more; completes when what the user has is acknowledged, on the thread that does so. */
+    /**
+     * Stops deliveries. The result completes when the application has finished its records, on the thread that finishes
+     * the last one.
+     */
     Future<Void> close() {
         boolean isIdle;
         synchronized (this) {
@@ -203,7 +208,7 @@ final class AckLedger {
         return idle.future();
     }
 
-    /** The partition is another member's, apart from a last commit of what was acknowledged before. */
+    /** Marks the partition as lost. Later acknowledgements fail, but a final commit may still include earlier ones. */
     void lose() {
         synchronized (this) {
             handsOut = false;
@@ -212,14 +217,14 @@ final class AckLedger {
         idle.tryComplete();
     }
 
-    /** True once: for the first acknowledgement that comes too late. */
+    /** Returns true on the first call only, so that late acknowledgements are logged once. */
     synchronized boolean isFirstLate() {
         boolean isFirst = !isLateTold;
         isLateTold = true;
         return isFirst;
     }
 
-    /** The offset to go on from after a crash: of the first record that is not acknowledged. */
+    /** Returns the offset to commit: that of the first unacknowledged record. */
     synchronized long position() {
         return count == 0 ? next : offsets[first];
     }
@@ -232,7 +237,7 @@ final class AckLedger {
         return isLost;
     }
 
-    /** As {@link #position} would be if these were acknowledged too; -1 if the partition is another member's. */
+    /** Returns the {@link #position} after these offsets are acknowledged too, or -1 if the partition is lost. */
     synchronized long positionWith(Set<Long> acknowledged) {
         if (isLost) {
             return -1;
@@ -246,12 +251,12 @@ final class AckLedger {
         return next;
     }
 
-    /** Nothing is committed for the partition while a transaction does so. */
+    /** Suspends or resumes regular commits. They must not run while a transaction commits the partition's offset. */
     synchronized void isInTransaction(boolean now) {
         isInTransaction = now;
     }
 
-    /** Whether the group knows all before this offset. */
+    /** Returns true if all records before this offset are committed. */
     synchronized boolean isCommitted(long offset) {
         return committed >= offset;
     }
@@ -260,7 +265,10 @@ final class AckLedger {
         committed = Math.max(committed, offset);
     }
 
-    /** To be called about once a second. True once for each record for which others, acknowledged, have been waiting that long. */
+    /**
+     * Returns true once for each record that has blocked later, acknowledged records for this long. Call it about once
+     * a second.
+     */
     synchronized boolean isStuck(long nowMs, long longMs) {
         if (count == 0 || offsets[first] != oldest) {
             oldest = count == 0 ? -1 : offsets[first];
@@ -272,7 +280,7 @@ final class AckLedger {
         return isStuck;
     }
 
-    /** How long the first record that is not acknowledged has been here; 0 if there is none. */
+    /** Returns the age of the first unacknowledged record, or 0 if there is none. */
     synchronized long oldestOpenMs(long nowMs) {
         return count == 0 || offsets[first] != oldest ? 0 : Math.max(0, nowMs - oldestSinceMs);
     }

@@ -11,7 +11,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Looks after topics, groups and their offsets, on the connections that the client has anyway.
+ * Manages topics, settings, groups and offsets, on the client's existing connections.
  *
  * <pre>{@code
  * client.admin().createTopic("orders", 12)
@@ -19,16 +19,16 @@ import org.apache.kafka.common.TopicPartition;
  *         .subscribe().with(lag -> log.info("records to go: {}", lag));
  * }</pre>
  *
- * <p>Nothing happens before a subscription. A request that a broker rejects fails at once with the broker's error, such as
- * {@link org.apache.kafka.common.errors.TopicExistsException}. It waits for unreachable brokers up to
- * {@link ClientOptions#deliveryTimeout}. Safe from any thread.
+ * <p>Each method sends its request when the result is subscribed. If a broker rejects it, the result fails at once with
+ * the broker's error, such as {@link org.apache.kafka.common.errors.TopicExistsException}. Unreachable brokers are
+ * retried until {@link ClientOptions#deliveryTimeout}. Thread-safe.
  */
 public final class Admin {
 
     /**
-     * A group.
+     * The description of a group.
      *
-     * @param state as the coordinator calls it: Stable, Empty, ...
+     * @param state the state that the coordinator reports, such as {@code Stable} or {@code Empty}
      */
     public record Group(String name, String state, List<Member> members) {
 
@@ -40,8 +40,8 @@ public final class Admin {
     /**
      * A member of a group.
      *
-     * @param instanceId of a static one
-     * @param partitions that it has now
+     * @param instanceId present for a static member
+     * @param partitions the member's current assignment
      */
     public record Member(
             String id, Optional<String> instanceId, String clientId, String host, Set<TopicPartition> partitions) {
@@ -63,12 +63,12 @@ public final class Admin {
 
     // Topics
 
-    /** The names of all topics, but for those that brokers have for themselves. */
+    /** Returns the names of all topics except internal ones. */
     public Uni<Set<String>> topics() {
         return bridge.uni(topics::names);
     }
 
-    /** The topic's partitions, with their leaders and replicas. */
+    /** Returns the topic's partitions, with their leaders and replicas. */
     public Uni<TopicDescription> topic(String name) {
         return bridge.uni(() -> topics.describe(name));
     }
@@ -81,8 +81,8 @@ public final class Admin {
     /**
      * Creates a topic.
      *
-     * @param replicas of each partition; -1 for the brokers' default
-     * @param settings such as {@code retention.ms}
+     * @param replicas the replication factor, or -1 for the brokers' default
+     * @param settings topic settings, such as {@code retention.ms}
      */
     public Uni<Void> createTopic(String name, int partitions, int replicas, Map<String, String> settings) {
         return bridge.uni(() -> topics.create(name, partitions, replicas, settings));
@@ -92,29 +92,33 @@ public final class Admin {
         return bridge.uni(() -> topics.delete(name));
     }
 
-    /** Adds partitions. Keys may go to other partitions from then on. @param all how many there are afterwards */
+    /**
+     * Adds partitions to a topic. This can change the partition of a key.
+     *
+     * @param all the total number of partitions afterwards
+     */
     public Uni<Void> addPartitions(String topic, int all) {
         return bridge.uni(() -> topics.addPartitions(topic, all));
     }
 
-    /** Deletes what is older than these offsets. */
+    /** Deletes the records before the given offset of each partition. */
     public Uni<Void> deleteRecords(Map<TopicPartition, Long> before) {
         return bridge.uni(() -> topics.deleteRecords(before));
     }
 
-    /** Where a start is in each partition: {@link Start#latest} for the ends. */
+    /** Returns the offset of a start position in each partition. Pass {@link Start#latest} for the end offsets. */
     public Uni<Map<TopicPartition, Long>> offsets(String topic, Start start) {
         return bridge.uni(() -> topics.offsets(topic, start));
     }
 
     // Settings
 
-    /** The topic's effective settings, including defaults. */
+    /** Returns the topic's effective settings, including defaults. */
     public Uni<Map<String, String>> topicSettings(String topic) {
         return bridge.uni(() -> topics.settings(TopicRequests.TOPIC, topic));
     }
 
-    /** Changes these; others stay. An empty value takes a setting back. */
+    /** Changes the given settings and keeps all others. An empty value resets a setting to its default. */
     public Uni<Void> changeTopicSettings(String topic, Map<String, Optional<String>> changes) {
         return bridge.uni(() -> topics.change(TopicRequests.TOPIC, topic, changes));
     }
@@ -123,19 +127,19 @@ public final class Admin {
         return bridge.uni(() -> topics.settings(TopicRequests.NODE, Integer.toString(node)));
     }
 
-    /** As {@link #changeTopicSettings}, for those settings of a node that may change while it runs. */
+    /** Like {@link #changeTopicSettings}, for the dynamic settings of a node. */
     public Uni<Void> changeNodeSettings(int node, Map<String, Optional<String>> changes) {
         return bridge.uni(() -> topics.change(TopicRequests.NODE, Integer.toString(node), changes));
     }
 
-    /** The brokers of the cluster that are there now. */
+    /** Returns the live brokers of the cluster. */
     public Uni<List<Node>> nodes() {
         return bridge.uni(topics::nodes);
     }
 
     // Groups
 
-    /** The names of all groups. */
+    /** Returns the names of all groups. */
     public Uni<Set<String>> groups() {
         return bridge.uni(groups::names);
     }
@@ -144,22 +148,25 @@ public final class Admin {
         return bridge.uni(() -> groups.describe(name));
     }
 
-    /** With all that it has committed. Fails if it has members. */
+    /** Deletes a group and its committed offsets. Fails if the group has members. */
     public Uni<Void> deleteGroup(String name) {
         return bridge.uni(() -> groups.delete(name));
     }
 
-    /** Where the group goes on, in each partition in which it has committed. */
+    /** Returns the group's committed offsets. */
     public Uni<Map<TopicPartition, Long>> committed(String group) {
         return bridge.uni(() -> groups.committed(group));
     }
 
-    /** How many offsets lie between what the group has committed and the end, in each partition in which it has. */
+    /** Returns the end offset minus the committed offset, for each partition in which the group has committed. */
     public Uni<Map<TopicPartition, Long>> lag(String group) {
         return bridge.uni(() -> groups.lag(group));
     }
 
-    /** Lets the group go on from elsewhere in a topic. Fails if it has members: to move an open stream is the work of {@link Steering}. */
+    /**
+     * Sets the group's offsets in a topic. Fails if the group has members; use {@link Steering} to seek in an open
+     * stream.
+     */
     public Uni<Void> resetOffsets(String group, String topic, Start start) {
         return bridge.uni(() -> topics.offsets(topic, start).compose(offsets -> groups.reset(group, offsets)));
     }

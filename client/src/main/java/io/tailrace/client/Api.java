@@ -50,7 +50,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
-/** What this client may ask of a broker, and how a question and its answer are laid out in bytes. Pure. */
+/** The Kafka APIs that this client uses, and the encoding of their requests and responses. Pure. */
 enum Api {
     PRODUCE(0, 9, ProduceResponseData::new, ProduceResponseData::throttleTimeMs),
     FETCH(1, 12, FetchResponseData::new, FetchResponseData::throttleTimeMs),
@@ -107,13 +107,13 @@ enum Api {
 
     private final short key;
 
-    /** The first version with tagged fields (KIP-482), in its headers too. */
+    /** The first version whose messages and headers have tagged fields (KIP-482). */
     private final int firstFlexible;
 
     private final Supplier<? extends ApiMessage> answer;
     private final ToIntFunction<ApiMessage> throttleMs;
 
-    @SuppressWarnings("unchecked") // each API has one class of answers
+    @SuppressWarnings("unchecked") // each API has one response class
     <R extends ApiMessage> Api(int key, int firstFlexible, Supplier<R> answer, ToIntFunction<R> throttleMs) {
         this.key = (short) key;
         this.firstFlexible = firstFlexible;
@@ -141,7 +141,7 @@ enum Api {
         return key;
     }
 
-    /** How long the broker reads no further request from the connection of this answer (KIP-219). */
+    /** Returns the response's throttle time, during which the broker reads nothing from the connection (KIP-219). */
     int throttleMs(ApiMessage answer) {
         return throttleMs.applyAsInt(answer);
     }
@@ -155,7 +155,9 @@ enum Api {
         return (short) (version >= firstFlexible && this != API_VERSIONS ? 1 : 0);
     }
 
-    /** A whole request in pieces, its length first. They share the batches of records that are in it. */
+    /**
+     * Encodes a request with its length prefix. The buffers share the request's record batches instead of copying them.
+     */
     ByteBuffer[] write(ApiMessage request, short version, int number, String clientId) {
         RequestHeaderData header = new RequestHeaderData()
                 .setRequestApiKey(key)
@@ -174,7 +176,7 @@ enum Api {
         return out.all();
     }
 
-    /** @param bytes without the length. What it returns may keep them */
+    /** Decodes a response without its length prefix. The result may keep a reference to the bytes. */
     ApiMessage read(ByteBuffer bytes, short version) {
         ByteBufferAccessor in = new ByteBufferAccessor(bytes);
         new ResponseHeaderData().read(in, responseHeaderVersion(version));

@@ -19,7 +19,7 @@ import org.apache.kafka.common.errors.CorruptRecordException;
  */
 final class Arrived {
 
-    /** What came of one partition. */
+    /** The fetched records of one partition. */
     record Part(PartitionCursor cursor, PackedRecords records) {
 
         void close() {
@@ -30,23 +30,23 @@ final class Arrived {
 
     private record Answer(int node, Deque<Part> parts) {}
 
-    /** Stands for the node of an answer of which the rest has been taken. */
+    /** The node id of a response that holds only a resumed partition. */
     private static final int NONE = -1;
 
     private final Deque<Answer> answers = new ArrayDeque<>();
 
-    /** Of partitions that are paused. */
+    /** The records of paused partitions. */
     private final Map<TopicPartition, Part> parked = new HashMap<>();
 
     private final Set<Integer> nodes = new HashSet<>();
 
-    /** @param parts at least one */
+    /** @param parts must not be empty */
     void add(int node, Deque<Part> parts) {
         answers.add(new Answer(node, parts));
         nodes.add(node);
     }
 
-    /** Whether something is here that this node sent, apart from what is paused. */
+    /** Returns true if records from this node are buffered, not counting paused partitions. */
     boolean isFrom(int node) {
         return nodes.contains(node);
     }
@@ -56,10 +56,10 @@ final class Arrived {
     }
 
     /**
-     * Unpacks the next records: until they have that many bytes, or there are no more.
+     * Decompresses records until they have this many bytes, or the buffer is empty.
      *
-     * @param skips receives an unreadable batch, and returns whether to skip it
-     * @throws CorruptRecordException if it does not; what was unpacked before is in the list
+     * @param skips receives the failure of a corrupt batch, and returns true to skip it
+     * @throws CorruptRecordException if a corrupt batch is not skipped; the list has the records before it
      */
     void take(int bytes, Predicate<KafkaException> skips, List<RawRecords> into) {
         int room = bytes;
@@ -97,7 +97,7 @@ final class Arrived {
         }
     }
 
-    /** What was kept of the partition is there to be taken again. */
+    /** Makes the records of a paused partition available again. */
     void resume(TopicPartition partition) {
         Part part = parked.remove(partition);
         if (part != null) {

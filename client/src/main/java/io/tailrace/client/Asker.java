@@ -5,7 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import org.jspecify.annotations.Nullable;
 
-/** The one caller that waits for a value; it is answered once. It runs only on the client's context. */
+/** Holds the single caller that waits for the next value. It runs only on the client's context. */
 final class Asker<T> {
 
     private @Nullable Promise<T> asked;
@@ -14,14 +14,14 @@ final class Asker<T> {
         return asked != null;
     }
 
-    /** To be called again only when this has been answered. */
+    /** Returns a future of the next value. The previous future must have completed. */
     Future<T> ask() {
         Promise<T> mine = Promise.promise();
         asked = mine;
         return mine.future();
     }
 
-    /** @return false if no caller waits */
+    /** Passes the value to the waiting caller. Returns false if there is none. */
     boolean answer(T what) {
         Promise<T> mine = take();
         if (mine != null) {
@@ -37,12 +37,12 @@ final class Asker<T> {
         }
     }
 
-    /** The caller stops waiting. */
+    /** Forgets the waiting caller without completing its future. */
     void leave() {
         asked = null;
     }
 
-    /** An answered caller may ask again at once. */
+    /** Clears the promise before it is completed, because its handler may wait again at once. */
     private @Nullable Promise<T> take() {
         Promise<T> mine = asked;
         asked = null;

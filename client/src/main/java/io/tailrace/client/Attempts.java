@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 
-/** Tries again what may go well a moment later, until the client is closed. On the client's context only. */
+/** Retries operations with exponential backoff until the client closes. It runs only on the client's context. */
 final class Attempts {
 
     private static final long FIRST_PAUSE_MS = 20;
@@ -29,12 +29,12 @@ final class Attempts {
         this.vertx = vertx;
     }
 
-    /** Whether it may go well a moment later: brokers say so of their errors, and one that cannot be reached may come back. */
+    /** Returns true for Kafka's retriable errors and for I/O failures. */
     static boolean isPassing(Throwable failure) {
         return failure instanceof RetriableException || failure instanceof IOException;
     }
 
-    /** @param patience how long after the beginning a failure that may pass is still followed by another attempt */
+    /** @param patience returns, for a retriable failure, how long after the first attempt it is still retried */
     <T> Future<T> until(Function<Throwable, Duration> patience, Supplier<Future<T>> attempt) {
         return next(patience, attempt, System.nanoTime(), FIRST_PAUSE_MS);
     }
@@ -66,14 +66,14 @@ final class Attempts {
         return over.future();
     }
 
-    /** Nothing is tried again from now on. */
+    /** Fails all pending and future retries with the cause. */
     void end(Throwable cause) {
         end = cause;
         List.copyOf(pauses).forEach(pause -> pause.tryFail(cause));
         pauses.clear();
     }
 
-    /** The same outcome, if there is one in that time. */
+    /** Returns the result of the work, or fails if the timeout expires first. The work is not cancelled. */
     static <T> Future<T> within(Vertx vertx, Duration atMost, Future<T> work) {
         Promise<T> outcome = Promise.promise();
         long timer = vertx.setTimer(

@@ -26,7 +26,7 @@ final class Bridge {
         this.traces = new Traces(vertx);
     }
 
-    /** Where connections and all that belongs to them live. */
+    /** Returns the client's context, to which connections and all protocol state are confined. */
     Context own() {
         return own;
     }
@@ -39,13 +39,15 @@ final class Bridge {
         return traces;
     }
 
-    /** The context for results of the current caller. */
+    /** Returns the context on which the current caller gets its results. */
     Context caller() {
         Context current = Vertx.currentContext();
         return current == null ? forOthers : current;
     }
 
-    /** Does the work for each subscriber, and answers on its context. */
+    /**
+     * Runs the work on the client's context for each subscription, and emits the result on the subscriber's context.
+     */
     <T> Uni<T> uni(Supplier<Future<T>> work) {
         return Uni.createFrom().deferred(() -> uni(caller(), work));
     }

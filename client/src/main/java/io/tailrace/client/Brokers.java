@@ -37,25 +37,25 @@ final class Brokers {
     private static final int FIND_COORDINATOR_VERSION = 4;
     private static final int FIND_ONE_COORDINATOR_VERSION = 3;
 
-    /** How often the client looks for partitions that were added. */
+    /** The interval of metadata refreshes, which find new partitions. */
     private static final long REFRESH_MS = Duration.ofMinutes(4).toMillis();
 
-    /** A topic that was never there may be about to be created, and a node may not have heard of it yet. */
+    /** How long an unknown topic is retried. It may just have been created, and the node's metadata may lag. */
     private static final Duration UNTIL_MISSING = Duration.ofSeconds(10);
 
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
 
     /**
-     * A topic.
+     * The metadata of a topic.
      *
-     * @param leaders node ids by partition; -1 for a partition without a leader
+     * @param leaders the node id of each partition's leader, or -1 if there is none
      */
     record TopicView(List<Integer> leaders) {}
 
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
 
-    /** A group, or a transactional id. */
+    /** A group id or a transactional id, with its type. */
     private record Coordinated(byte type, String key) {}
 
     private final Vertx vertx;
@@ -79,7 +79,11 @@ final class Brokers {
                 options.bootstrapServers().stream().map(Brokers::address).toList();
     }
 
-    /** @throws IllegalArgumentException if there is no host or no port */
+    /**
+     * Parses {@code host:port}.
+     *
+     * @throws IllegalArgumentException if the host or the port is missing
+     */
     static SocketAddress address(String hostAndPort) {
         if (!hostAndPort.matches(".+:\\d{1,5}")) {
             throw new IllegalArgumentException(
@@ -92,7 +96,7 @@ final class Brokers {
 
     // Connections
 
-    /** Any broker: a connected one, else the next of the configured or discovered ones. */
+    /** Returns a connection to any broker: an open one if possible, otherwise to the next known address. */
     Future<Connection> any() {
         Future<Connection> ready = connections.ready(Connections.ASK);
         if (ready != null) {
@@ -103,7 +107,7 @@ final class Brokers {
         return connections.to(known.get(nextTried++ % known.size()), Connections.ASK);
     }
 
-    /** Some broker answers. */
+    /** Completes when any broker has responded to a request. */
     Future<Void> reach() {
         return any().compose(
                         connection -> connection.ask(new MetadataRequestData().setTopics(List.of()), METADATA_VERSION))
@@ -121,7 +125,7 @@ final class Brokers {
         connections.release(use);
     }
 
-    /** Tries until it succeeds, fails for good, or {@link ClientOptions#deliveryTimeout} is over. */
+    /** Retries an operation until it succeeds, fails permanently, or exceeds {@link ClientOptions#deliveryTimeout}. */
     <T> Future<T> patiently(Supplier<Future<T>> attempt) {
         return patiently(options.deliveryTimeout(), attempt);
     }
@@ -130,13 +134,13 @@ final class Brokers {
         return attempts.until(failure -> patience, attempt);
     }
 
-    /** As {@link #patiently(Supplier)}, however long brokers are away. */
+    /** Like {@link #patiently(Supplier)}, without a time limit. An unknown topic is not retried. */
     <T> Future<T> whileAway(Supplier<Future<T>> attempt) {
         return attempts.until(
                 failure -> failure instanceof UnknownTopicOrPartitionException ? Duration.ZERO : FOREVER, attempt);
     }
 
-    /** Whatever is under way or begun from now on fails with the cause. */
+    /** Closes all connections. Running and later operations fail with the cause. */
     Future<Void> end(Throwable cause) {
         vertx.cancelTimer(refreshTimer);
         attempts.end(cause);
@@ -146,10 +150,10 @@ final class Brokers {
     // Topics
 
     /**
-     * What is known of a topic, asked for if nothing is.
+     * Returns the cached metadata of a topic, and fetches it if necessary.
      *
-     * @param mayCreate whether brokers that create topics on demand may do so
-     * @return fails with {@link UnknownTopicOrPartitionException} if there is none
+     * @param mayCreate true to allow automatic creation of the topic
+     * @return fails with an {@link UnknownTopicOrPartitionException} if the topic does not exist
      */
     Future<TopicView> topic(String name, boolean mayCreate) {
         Future<TopicView> known = topics.get(name);
@@ -162,7 +166,7 @@ final class Brokers {
         return known;
     }
 
-    /** The leader of a partition; null if the topic's metadata is not known yet, -1 if it has no leader. */
+    /** Returns the leader of a partition: -1 if there is none, and null if the metadata is not cached. */
     @Nullable
     Integer leader(TopicPartition partition) {
         Future<TopicView> known = topics.get(partition.topic());
@@ -173,11 +177,11 @@ final class Brokers {
         if (partition.partition() < leaders.size()) {
             return leaders.get(partition.partition());
         }
-        topics.remove(partition.topic()); // it may have been added since
+        topics.remove(partition.topic()); // the partition may be newer than the cached metadata
         return null;
     }
 
-    /** How many partitions a topic has, as far as is known; 0 if nothing is. */
+    /** Returns the cached number of partitions, or 0 if the topic is not cached. */
     int partitions(String topic) {
         Future<TopicView> known = topics.get(topic);
         return known == null || !known.succeeded()
@@ -185,7 +189,7 @@ final class Brokers {
                 : known.result().leaders().size();
     }
 
-    /** What is known of a topic is wrong. */
+    /** Invalidates the cached metadata of a topic. */
     void forget(String topic) {
         Future<TopicView> known = topics.get(topic);
         if (known != null && known.isComplete()) {
@@ -193,7 +197,7 @@ final class Brokers {
         }
     }
 
-    /** The names of those topics that exist. */
+    /** Resolves topic ids to names. Topics that do not exist are left out. */
     Future<Map<Uuid, String>> names(Collection<Uuid> ids) {
         List<MetadataRequestTopic> unknown = ids.stream()
                 .filter(id -> !topicNames.containsKey(id))
@@ -207,9 +211,9 @@ final class Brokers {
     }
 
     /**
-     * How many partitions topics have right now; those that do not exist are left out.
+     * Fetches the partition counts of topics. Topics that do not exist are left out.
      *
-     * @param names none for all topics but internal ones
+     * @param names empty for all topics except internal ones
      */
     Future<Map<String, Integer>> partitions(Collection<String> names) {
         List<MetadataRequestTopic> asked = names.isEmpty()
@@ -228,13 +232,13 @@ final class Brokers {
         });
     }
 
-    /** The topic's current metadata from a broker, with its error if there is one. */
+    /** Fetches a topic's metadata, which may contain an error code. */
     Future<MetadataResponseTopic> describe(String name) {
         return ask(List.of(new MetadataRequestTopic().setName(name)), false)
                 .map(answer -> answer.topics().iterator().next());
     }
 
-    /** All brokers, by id. */
+    /** Fetches all brokers, by id. */
     Future<Map<Integer, Node>> members() {
         return ask(List.of(), false).map(answer -> {
             Map<Integer, Node> members = new TreeMap<>();
@@ -245,7 +249,7 @@ final class Brokers {
         });
     }
 
-    /** The broker for changes of topics. Not all brokers forward such requests. */
+    /** Returns a connection for admin requests. They go to the controller, because not all brokers forward them. */
     Future<Connection> controller() {
         return ask(List.of(), false).compose(answer -> node(answer.controllerId(), Connections.ASK));
     }
@@ -274,7 +278,7 @@ final class Brokers {
                         }));
     }
 
-    /** Learns where brokers are and what topics are called. */
+    /** Sends a metadata request, and caches the broker addresses and topic names of the response. */
     private Future<MetadataResponseData> ask(@Nullable List<MetadataRequestTopic> asked, boolean mayCreate) {
         return any().compose(connection -> connection.<MetadataResponseData>ask(
                         new MetadataRequestData().setTopics(asked).setAllowAutoTopicCreation(mayCreate),
@@ -303,7 +307,10 @@ final class Brokers {
         return new TopicView(List.of(leaders));
     }
 
-    /** The old metadata stays in use until the response arrives. Users of the topic handle any error. */
+    /**
+     * Refreshes all cached topics. The old metadata stays in use until the response arrives, and errors are left to
+     * each topic's next user.
+     */
     private void refresh() {
         List<MetadataRequestTopic> known = topics.entrySet().stream()
                 .filter(topic -> topic.getValue().succeeded())
@@ -324,7 +331,7 @@ final class Brokers {
         return coordinator(group, Connections.ASK);
     }
 
-    /** On a connection of its own, for requests that are answered late. */
+    /** Returns a separate connection to the coordinator, for requests whose responses may be delayed. */
     Future<Connection> coordinator(String group, Use use) {
         return coordinator(new Coordinated(GROUP, group), use);
     }
@@ -338,7 +345,7 @@ final class Brokers {
         return known != null && known.succeeded();
     }
 
-    /** A group has another coordinator than the one it had. */
+    /** Invalidates the cached coordinator of a group. */
     void forgetCoordinator(String group) {
         coordinators.remove(new Coordinated(GROUP, group));
     }
@@ -375,7 +382,7 @@ final class Brokers {
                 })));
     }
 
-    /** Brokers before Kafka 3.0, and others that have no newer version, find one at a time. */
+    /** Uses the old version of FindCoordinator, with a single key, for brokers such as Kafka before 3.0. */
     private static Future<Coordinator> findOne(Connection connection, Coordinated whose) {
         return connection
                 .<FindCoordinatorResponseData>ask(

@@ -5,10 +5,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Buffers for batches, used again, as new ones of that size cost more than what is written into them. On the client's context only. */
+/**
+ * A pool of buffers for batches. Allocating such a buffer costs more than filling it. It runs only on the client's
+ * context.
+ */
 final class Buffers {
 
-    /** Kept of each size. */
+    /** The maximum number of free buffers of each size. */
     private static final int SPARE = 4;
 
     private static final int SMALLEST_BITS = 12;
@@ -16,7 +19,7 @@ final class Buffers {
 
     private final Deque<ByteBuffer>[] spare;
 
-    @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
+    @SuppressWarnings({"unchecked", "rawtypes"}) // Java has no arrays of generic types
     Buffers() {
         spare = new Deque[LARGEST_BITS + 1];
         for (int bits = SMALLEST_BITS; bits <= LARGEST_BITS; bits++) {
@@ -24,7 +27,7 @@ final class Buffers {
         }
     }
 
-    /** With room for that many bytes at least. */
+    /** Returns a buffer with at least this capacity. */
     ByteBuffer take(int bytes) {
         int bits = Math.max(SMALLEST_BITS, Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1));
         if (bits > LARGEST_BITS) {
@@ -34,7 +37,7 @@ final class Buffers {
         return used == null ? ByteBuffer.allocate(1 << bits) : used.clear();
     }
 
-    /** The buffer is no longer read or written. */
+    /** Returns a buffer to the pool. The caller must not use it afterwards. */
     void giveBack(ByteBuffer used) {
         int bits = Integer.numberOfTrailingZeros(used.capacity());
         if (Integer.bitCount(used.capacity()) == 1

@@ -9,7 +9,10 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
-/** In place of a protocol, where the program has chosen the partitions: the coordinator only stores offsets. On the client's context only. */
+/**
+ * Replaces the group protocol when the application chooses the partitions. The coordinator only stores offsets. It runs
+ * only on the client's context.
+ */
 final class ChosenPartitions implements GroupProtocol {
 
     private final Set<TopicPartition> partitions;

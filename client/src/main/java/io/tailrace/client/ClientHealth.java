@@ -8,37 +8,38 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * How a client is doing.
+ * The state of a client's connections and streams.
  *
- * @param trouble why brokers do not answer; absent if they do
- * @param reading all partitions that streams of the client read now
+ * @param trouble the reason why brokers are unreachable; empty if they respond
+ * @param reading the partitions that the client's streams are reading
  */
 public record ClientHealth(Optional<String> trouble, List<Reading> reading) {
 
     /**
      * A partition that a stream reads.
      *
-     * @param group absent if it is read without one
-     * @param position of the next record; in a group, of the first that is not acknowledged
-     * @param lag records from there to the end; -1 if the leader did not answer
-     * @param oldestOpen how long the first record that is not acknowledged has been here, to about a second; zero if all are
+     * @param group empty if the stream has no group
+     * @param position the offset of the next record; in a group, the offset of the first unacknowledged record
+     * @param lag the end offset minus the position; -1 if the leader did not respond
+     * @param oldestOpen the time since the first unacknowledged record was delivered, accurate to about a second; zero
+     *     if there is none
      */
     public record Reading(
             Optional<String> group, TopicPartition partition, long position, long lag, Duration oldestOpen) {}
 
-    /** Whether brokers answer. */
+    /** Returns true if the brokers respond. */
     public boolean isReachable() {
         return trouble.isEmpty();
     }
 
-    /** Of all partitions together, as far as it is known. */
+    /** Returns the total lag of all partitions whose lag is known. */
     public long lag() {
         return reading.stream()
                 .mapToLong(partition -> Math.max(0, partition.lag()))
                 .sum();
     }
 
-    /** Of all partitions: for an alarm when work on a record hangs. */
+    /** Returns the age of the oldest unacknowledged record in any partition. An alert on it finds work that hangs. */
     public Duration oldestOpen() {
         return reading.stream()
                 .map(Reading::oldestOpen)

@@ -14,14 +14,15 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Reports to Micrometer the lag of a client for each partition, and counts its retries, dead letters and skipped records.
- * Frameworks such as Quarkus and Spring Boot bind it themselves if it is a bean.
+ * Reports a client's lag for each partition to Micrometer, and counts its retries, dead letters and skipped records.
+ * Quarkus and Spring Boot bind it automatically if it is a bean.
  *
  * <pre>{@code
  * new ClientMeters(client).bindTo(registry);
  * }</pre>
  *
- * <p>The gauges have the values of {@link TailraceClient#health}, renewed every 15 seconds until the client closes. Needs {@code io.micrometer:micrometer-core}.
+ * <p>The gauges show the values of {@link TailraceClient#health}, which are refreshed every 15 seconds until the client
+ * closes. Requires {@code io.micrometer:micrometer-core}.
  */
 public final class ClientMeters implements MeterBinder {
 
@@ -61,7 +62,10 @@ public final class ClientMeters implements MeterBinder {
         return step instanceof OnFailure.DeadLetter ? "tailrace.client.dead.letters" : "tailrace.client.skipped";
     }
 
-    /** If several streams read one partition without a group, shows the highest value. */
+    /**
+     * Builds one row for each partition. If several streams read a partition without a group, the row has the highest
+     * value.
+     */
     private Iterable<Row<?>> rows(List<Reading> readings, ToDoubleFunction<Reading> value) {
         Map<Tags, Double> highest = new HashMap<>();
         readings.forEach(each -> highest.merge(tags(each), value.applyAsDouble(each), Math::max));

@@ -14,7 +14,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
         this.values = values;
     }
 
-    /** With all that can be said; {@code compression} as in {@link #withCompression(Enum)}. */
+    /** Creates options with every value given. For {@code compression}, see {@link #withCompression(Enum)}. */
     public ClientOptions(
             List<String> bootstrapServers,
             String clientId,
@@ -37,7 +37,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 security));
     }
 
-    /** With defaults for all else; {@code bootstrapServers} is a list of {@code host:port}, separated by commas. */
+    /** Returns the default options for these brokers, given as {@code host:port} and separated by commas. */
     public static ClientOptions of(String bootstrapServers) {
         return new ClientOptions(new Values(
                 List.of(bootstrapServers.trim().split("\\s*,\\s*")),
@@ -51,47 +51,49 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 ClientSecurity.none()));
     }
 
-    /** {@code host:port} of some brokers; the others are learned from them. */
+    /** Returns the {@code host:port} of the brokers to contact first. The client discovers the others through them. */
     public List<String> bootstrapServers() {
         return values.bootstrapServers;
     }
 
-    /** What brokers call this client in their logs. */
+    /** Returns the id that identifies this client in the brokers' logs and quotas. */
     public String clientId() {
         return values.clientId;
     }
 
-    /** How long one request may take before its connection is given up. */
+    /** Returns how long the client waits for a response before it closes the connection. */
     public Duration requestTimeout() {
         return values.requestTimeout;
     }
 
-    /** How long a record is tried before its {@code send} fails; also for other answers that are worth waiting for. */
+    /**
+     * Returns how long a record is retried before its {@code send} fails. Other retriable requests have the same limit.
+     */
     public Duration deliveryTimeout() {
         return values.deliveryTimeout;
     }
 
-    /** Largest batch before compression, for one partition. */
+    /** Returns the maximum size of a batch for one partition, before compression. */
     public int maxBatchBytes() {
         return values.maxBatchBytes;
     }
 
-    /** Records that are sent and not acknowledged; above that {@code send} fails at once. */
+    /** Returns the maximum size of a producer's unacknowledged records. Above it, {@code send} fails at once. */
     public long maxPendingBytes() {
         return values.maxPendingBytes;
     }
 
-    /** Of one answer to a fetch; each broker has at most one of them waiting here for each stream. */
+    /** Returns the maximum size of a fetch response. A stream buffers at most one response for each broker. */
     public int maxFetchBytes() {
         return values.maxFetchBytes;
     }
 
-    /** None for brokers that are open to all. */
+    /** Returns the settings for TLS and login. The default is {@link ClientSecurity#none}. */
     public ClientSecurity security() {
         return values.security;
     }
 
-    /** How batches are packed, whatever kafka-clients there is. */
+    /** Returns the compression as this client's own enum, which does not depend on the version of kafka-clients. */
     Compression packing() {
         return values.compression;
     }
@@ -153,7 +155,10 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
                 values.security));
     }
 
-    /** As {@link #withCompression(Compression)}, with an enum of the same names, such as the one of kafka-clients, which has another package in each of its versions. */
+    /**
+     * Like {@link #withCompression(Compression)}, for any enum with the same constants. One such enum is {@code
+     * CompressionType} of kafka-clients, whose package differs between versions.
+     */
     public ClientOptions withCompression(Enum<?> type) {
         return withCompression(Compression.valueOf(type.name()));
     }

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSecurity {
 
     /**
-     * A user.
+     * The credentials of a user.
      *
-     * @param mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; for OAUTHBEARER see {@link #withTokens}
+     * @param mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; for OAUTHBEARER, see {@link #withTokens}
      */
     public record Login(String mechanism, String user, String password) {
 
-        /** Without the password. */
+        /** Returns the mechanism and the user, but not the password. */
         @Override
         public String toString() {
             return "Login[" + mechanism + ", " + user + "]";
@@ -43,12 +43,12 @@ public final class ClientSecurity {
 
     private static final String HOST_NAMES = "HTTPS";
 
-    /** Null for plain sockets. */
+    /** Null without TLS. */
     private final @Nullable Encryption encryption;
 
     private final Optional<Login> login;
 
-    /** Null if the login is not with tokens. */
+    /** Null unless the mechanism is OAUTHBEARER. */
     private final @Nullable Tokens tokens;
 
     private ClientSecurity(@Nullable Encryption encryption, Optional<Login> login, @Nullable Tokens tokens) {
@@ -58,21 +58,21 @@ public final class ClientSecurity {
     }
 
     /**
-     * With all that Vert.x 5 can do.
+     * Creates settings from the TLS options of Vert.x 5.
      *
-     * @param tls absent for plain sockets; is to say how host names are checked, as Vert.x has no default for that
-     * @param login absent where brokers ask for none
+     * @param tls empty for plaintext. Set its algorithm for host name verification, because Vert.x has no default
+     * @param login empty if the brokers require no login
      */
     public ClientSecurity(Optional<ClientSSLOptions> tls, Optional<Login> login) {
         this(tls.map(Encryption::of).orElse(null), login, null);
     }
 
-    /** Plain sockets and no name. */
+    /** Returns settings for plaintext connections without a login. */
     public static ClientSecurity none() {
         return new ClientSecurity(null, Optional.empty(), null);
     }
 
-    /** TLS with the JVM's default trust store. */
+    /** Returns settings for TLS with the JVM's default trust store. */
     public static ClientSecurity encrypted() {
         return new ClientSecurity(new Encryption(HOST_NAMES, null, null, null), Optional.empty(), null);
     }
@@ -82,19 +82,20 @@ public final class ClientSecurity {
     }
 
     /**
-     * Logs in with tokens of a company's own log-in service (OAUTHBEARER).
+     * Logs in with OAUTHBEARER, using tokens that the application supplies.
      *
-     * @param next asked for each connection, and again before a login ends; may be called on an event loop, which is not to be blocked
+     * @param next called for each new connection, including one that replaces a connection whose login expires. It may
+     *     run on an event loop and must not block
      */
     public ClientSecurity withTokens(Supplier<Uni<String>> next) {
         return new ClientSecurity(encryption, Optional.of(new Login(OAUTHBEARER, "", "")), Tokens.from(next));
     }
 
     /**
-     * Logs in with tokens that a service gives for a secret (OAUTHBEARER with client credentials).
+     * Logs in with OAUTHBEARER, using tokens from OAuth's client credentials flow.
      *
-     * @param issuer the address where it gives them, {@code https://login.example.com/oauth2/token}
-     * @param scope empty for what the service gives unasked
+     * @param issuer the token endpoint, such as {@code https://login.example.com/oauth2/token}
+     * @param scope empty for the service's default scope
      */
     public ClientSecurity withTokens(URI issuer, String client, String secret, String scope) {
         return new ClientSecurity(
@@ -154,9 +155,10 @@ public final class ClientSecurity {
     }
 
     /**
-     * What the properties of Kafka's own clients say: {@code security.protocol}, {@code sasl.*} and {@code ssl.*}. Reads the files that they name.
+     * Creates settings from the properties of Kafka's clients: {@code security.protocol}, {@code sasl.*} and {@code
+     * ssl.*}. Reads the key and trust stores that they name.
      *
-     * @throws IllegalArgumentException if they are of no use here
+     * @throws IllegalArgumentException if the properties are incomplete or invalid
      */
     public static ClientSecurity of(Map<String, String> properties) {
         String protocol = properties.getOrDefault("security.protocol", "PLAINTEXT");

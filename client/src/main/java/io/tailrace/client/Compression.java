@@ -3,7 +3,7 @@ package io.tailrace.client;
 
 import org.apache.kafka.common.record.internal.CompressionType;
 
-/** How batches are packed before they are sent. Readers unpack all of them. */
+/** The codec that a producer uses for its batches. Consumers read all of them. */
 public enum Compression {
     NONE(CompressionType.NONE),
     GZIP(CompressionType.GZIP),

@@ -23,7 +23,10 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** One connection to a broker. Requests go out as they come, answers arrive in the same order. On the client's context only. */
+/**
+ * One connection to a broker. Requests are pipelined, and responses arrive in the same order. It runs only on the
+ * client's context.
+ */
 final class Connection {
 
     private static final Set<Api> FIRST_QUESTIONS =
@@ -58,24 +61,24 @@ final class Connection {
     private final Promise<Void> closed = Promise.promise();
     private int number;
 
-    /** Requests that are sent when the broker has finished throttling this client. */
+    /** The requests that wait for the end of a throttle time. */
     private final Deque<Buffer> held = new ArrayDeque<>();
 
-    /** Throttle times that are not over yet. */
+    /** The number of throttle times that are still running. */
     private int throttles;
 
-    /** {@link #number} at the last {@link #isIdle}. */
+    /** The value of {@link #number} at the last call of {@link #isIdle}. */
     private int numberBefore;
 
-    /** How long the login counts; 0 if there is no end to it. */
+    /** The lifetime of the SASL session, or 0 if it does not expire. */
     private long loginMs;
 
     private boolean isRetired;
 
-    /** Whether the broker has answered anything but the first questions of all. */
+    /** True once the broker has responded to a request beyond the handshake. */
     private boolean isOfUse;
 
-    /** Why this side ends the connection; null if the other side does. */
+    /** The reason why the client closed the connection; null if the broker closed it. */
     private @Nullable String reason;
 
     private Connection(
@@ -108,7 +111,7 @@ final class Connection {
             FirstContact contact,
             @Nullable Requests metrics) {
         Connection connection = new Connection(vertx, inside, socket, options, broker, contact, metrics);
-        short first = 0; // what every broker answers
+        short first = 0; // every broker supports version 0
         return connection
                 .<ApiVersionsResponseData>send(new ApiVersionsRequestData(), first, options.requestTimeout())
                 .map(answer -> {
@@ -129,16 +132,17 @@ final class Connection {
     }
 
     /**
-     * Asks, in the newest version that both sides know.
+     * Sends a request in the highest version that both sides support.
      *
-     * @param newest that the request has been filled in for
-     * @return fails with {@link DisconnectException} if the connection ends first, {@link UnsupportedVersionException} if the broker does not have it
+     * @param newest the highest version for which the caller has filled in the request
+     * @return fails with a {@link DisconnectException} if the connection closes first, or with an {@link
+     *     UnsupportedVersionException}
      */
     <R extends ApiMessage> Future<R> ask(ApiMessage request, int newest) {
         return ask(request, newest, options.requestTimeout());
     }
 
-    /** As {@link #ask(ApiMessage, int)}, with a time of its own until the connection is given up. */
+    /** Like {@link #ask(ApiMessage, int)}, with another timeout. The connection is closed when it expires. */
     <R extends ApiMessage> Future<R> ask(ApiMessage request, int newest, Duration timeout) {
         ApiVersion known = versions.get(request.apiKey());
         if (known == null || known.minVersion() > newest) {
@@ -152,7 +156,7 @@ final class Connection {
         }
     }
 
-    @SuppressWarnings("unchecked") // each API has one class of answers
+    @SuppressWarnings("unchecked") // each API has one response class
     private <R extends ApiMessage> Future<R> send(ApiMessage request, short version, Duration timeout) {
         if (closed.future().isComplete()) {
             return Future.failedFuture(disconnected());
@@ -176,7 +180,7 @@ final class Connection {
         pending.timerId = vertx.setTimer(ms, late -> end("no answer to " + pending.api + " in " + ms + " ms"));
     }
 
-    /** The broker reads nothing from this connection for that time (KIP-219), so no request is sent and none times out. */
+    /** Holds back requests and suspends their timeouts, because the broker reads nothing for this time (KIP-219). */
     private void throttle(int ms) {
         if (throttles++ == 0) {
             waiting.forEach(pending -> vertx.cancelTimer(pending.timerId));
@@ -255,7 +259,7 @@ final class Connection {
         socket.close();
     }
 
-    /** Completes when the connection has ended, however it did. */
+    /** Returns a future that completes when the connection has closed, for any reason. */
     Future<Void> closed() {
         return closed.future();
     }
@@ -264,14 +268,14 @@ final class Connection {
         return loginMs;
     }
 
-    /** Whether no request was sent since the last call, and none is open. */
+    /** Returns true if no request is in flight, and none was sent since the previous call. */
     boolean isIdle() {
         boolean isIdle = number == numberBefore && waiting.isEmpty();
         numberBefore = number;
         return isIdle;
     }
 
-    /** No new request follows; ends when all that was asked is answered. */
+    /** Closes the connection after the last response. The caller must send no further requests. */
     void retire() {
         isRetired = true;
         closeIfRetired();

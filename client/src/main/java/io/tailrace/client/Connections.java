@@ -21,23 +21,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection for each broker and use: a broker answers the requests of a connection one after the other, so that whatever is sent after a fetch waits until there is something to read. On the client's
- * context only.
+ * Keeps one connection for each broker and use. A broker responds in the order of the requests, so a waiting fetch
+ * would delay everything behind it. It runs only on the client's context.
  */
 final class Connections {
 
-    /** What a connection is for. Each stream has one of its own, for its fetches. */
+    /** The purpose of a connection, compared by identity. Each stream has its own use for its fetches. */
     static final class Use {
 
         private final String name;
         private final boolean hasLocks;
 
-        /** @param name for metrics */
+        /** @param name the name in metrics */
         Use(String name) {
             this(name, false);
         }
 
-        /** @param hasLocks whether the broker unlocks records when the connection ends, so that it stays open while idle */
+        /**
+         * @param hasLocks true if the broker releases record locks when the connection closes, so that it must stay
+         *     open while idle
+         */
         Use(String name, boolean hasLocks) {
             this.name = name;
             this.hasLocks = hasLocks;
@@ -50,14 +53,15 @@ final class Connections {
 
     static final Use PRODUCE = new Use("produce");
 
-    /** What is answered at once: metadata, offsets, and all that groups need. */
+    /** For requests that brokers do not delay: metadata, offsets and most group requests. */
     static final Use ASK = new Use("ask");
 
     private static final Logger log = LoggerFactory.getLogger(Connections.class);
     private static final int CONNECT_TIMEOUT_MS = 5_000;
 
     /**
-     * A connection ends when it was idle for one to two of these. Azure drops idle connections after 240 s without notice, and Kafka closes them after 10 minutes.
+     * A connection is closed after one to two of these periods without a request. Azure silently drops idle connections
+     * after 240 s, and Kafka closes them after 10 minutes.
      */
     private static final long IDLE_MS = 100_000;
 
@@ -73,7 +77,7 @@ final class Connections {
     private final FirstContact contact = new FirstContact();
     private final Map<Line, Future<Connection>> lines = new HashMap<>();
 
-    /** Brokers that could not be reached when that was last tried. */
+    /** The brokers whose last connection attempt failed. */
     private final Set<SocketAddress> away = new HashSet<>();
 
     private @Nullable Throwable end;
@@ -90,7 +94,7 @@ final class Connections {
         options.security().encrypt(tcp);
     }
 
-    /** Some connection that is there already; null if there is none. */
+    /** Returns an open connection of this use to any broker, or null. */
     @Nullable
     Future<Connection> ready(Use use) {
         for (Map.Entry<Line, Future<Connection>> line : lines.entrySet()) {
@@ -115,7 +119,7 @@ final class Connections {
             return Future.failedFuture(wrong);
         }
         if (net == null) {
-            net = vertx.createNetClient(tcp); // here, as it ends with the context that makes it
+            net = vertx.createNetClient(tcp); // created here, because it closes with the context that creates it
         }
         Future<Connection> made = connect(vertx, net, address)
                 .compose(socket -> Connection.ready(
@@ -167,7 +171,7 @@ final class Connections {
                 : Future.failedFuture(refused);
     }
 
-    /** Brokers close a connection when its login expires. Later requests get a new connection, with a new login. */
+    /** Replaces a connection before its login expires, because the broker would close it then. */
     private void replaceBefore(long endMs, Line line, Future<Connection> made, Connection connection) {
         long timer = vertx.setTimer(Math.max(1, endMs * 8 / 10), due -> {
             lines.remove(line, made);
@@ -176,7 +180,10 @@ final class Connections {
         connection.closed().onComplete(gone -> vertx.cancelTimer(timer));
     }
 
-    /** Before another side drops it: a request on a dropped connection would wait for its whole timeout. */
+    /**
+     * Closes a connection when it is idle. If a firewall dropped it first, the next request would wait for its whole
+     * timeout.
+     */
     private void closeIdle(Line line, Future<Connection> made, Connection connection) {
         long timer = vertx.setPeriodic(idleMs, due -> {
             if (connection.isIdle()) {
@@ -187,7 +194,7 @@ final class Connections {
         connection.closed().onComplete(gone -> vertx.cancelTimer(timer));
     }
 
-    /** Closes the connections of a use that is over. */
+    /** Closes all connections of a use. */
     void release(Use use) {
         for (Map.Entry<Line, Future<Connection>> line : List.copyOf(lines.entrySet())) {
             if (line.getKey().use() == use) {
@@ -197,7 +204,7 @@ final class Connections {
         }
     }
 
-    /** There are no connections from now on. */
+    /** Closes all connections, and rejects new ones with the cause. */
     Future<Void> end(Throwable cause) {
         end = cause;
         List.copyOf(lines.values()).forEach(line -> line.onSuccess(Connection::close));

@@ -28,12 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads committed records. Each stream fetches as fast as its subscriber requests items, and buffers at most one response per
- * broker, still compressed. A slow subscriber costs nothing, and one that requests nothing for an hour stays in its group.
+ * Reads committed records. Each stream fetches as fast as its subscriber requests items, and buffers at most one
+ * compressed response for each broker. A subscriber may be arbitrarily slow: its stream stays in the group even without
+ * demand.
  *
- * <p>Cancel a stream to end it. A stream waits for unreachable brokers without a time limit, and logs when it loses and regains
- * one. It fails with the broker's message on a permanent error, and with the record's position if a record cannot be read. Safe
- * from any thread, if the deserializers are.
+ * <p>Cancel a stream to end it. A stream waits for unreachable brokers without a time limit, and logs when it loses and
+ * regains one. It fails with the broker's message on a permanent error, and with the record's position if a record
+ * cannot be read. Thread-safe, if the deserializers are.
  */
 public final class Consumer<K, V> {
 
@@ -65,11 +66,12 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Returns a consumer that skips unreadable records, where this one's streams fail. In a group, skipped records count as acknowledged.
+     * Returns a consumer that skips unreadable records instead of failing its streams. In a group, skipped records
+     * count as acknowledged.
      *
-     * @param onSkip receives each failure first. A {@link RecordDeserializationException} has the record's bytes, for a dead letter. A {@link
-     *     org.apache.kafka.common.errors.CorruptRecordException} stands for a corrupt batch in the broker's log. It may be called on an event
-     *     loop, which must not be blocked
+     * @param onSkip receives the failure of each skipped record. A {@link RecordDeserializationException} has the
+     *     record's bytes, for a dead letter. A {@link org.apache.kafka.common.errors.CorruptRecordException} reports a
+     *     corrupt batch in the broker's log. The callback may run on an event loop and must not block
      */
     public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> onSkip) {
         return new Consumer<>(vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip));
@@ -130,12 +132,12 @@ public final class Consumer<K, V> {
                 .indefinitely();
     }
 
-    /** All partitions of the topic, each in order; those too that are added while it reads. */
+    /** Reads all partitions of a topic, each in order. The stream also reads partitions that are added later. */
     public Multi<ConsumerRecord<K, V>> read(String topic, Start start) {
         return stream(reader -> offsets(reader, topic, start).map(from -> begun(() -> reader.addAll(topic, from))));
     }
 
-    /** As {@link #read(String, Start)}, steered while it is open. */
+    /** Like {@link #read(String, Start)}, with a {@link Steering} that can seek, pause and resume the stream. */
     public Multi<ConsumerRecord<K, V>> read(String topic, Start start, Steering steering) {
         return stream(
                 reader -> offsets(reader, topic, start)
@@ -146,18 +148,20 @@ public final class Consumer<K, V> {
                 steering);
     }
 
-    /** As {@link #read(String, Start)}, and complete with the last record that is there when the reading begins. */
+    /**
+     * Like {@link #read(String, Start)}, but completes at the end offsets that the topic has when the stream starts.
+     */
     public Multi<ConsumerRecord<K, V>> readToEnd(String topic, Start start) {
         return stream(reader -> offsets(reader, topic, start)
                 .compose(from -> offsets(reader, topic, Start.latest()).map(to -> begun(() -> reader.add(from, to)))));
     }
 
-    /** Some partitions, from these offsets on. */
+    /** Reads the given partitions, starting at these offsets. */
     public Multi<ConsumerRecord<K, V>> read(Map<TopicPartition, Long> offsets) {
         return stream(reader -> Future.succeededFuture(begun(() -> reader.add(offsets))));
     }
 
-    /** Waits for brokers that are away until the stream ends. */
+    /** Looks up the start offsets. Retries unreachable brokers until the stream ends. */
     private Future<Map<TopicPartition, Long>> offsets(Reader reader, String topic, Start start) {
         return brokers.whileAway(() -> reader.hasEnded()
                 ? Future.failedFuture(new CancellationException("the stream has ended"))
@@ -222,18 +226,23 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Shares topics with the other members of a group, Kafka's own consumers among them (KIP-848): each partition goes to one member, and to another when that one leaves or dies. Begins where
-     * the group has committed, or with the earliest record; a topic that does not exist yet is read as soon as it does.
+     * Joins a consumer group (KIP-848), which may also contain Kafka's own consumers. The group assigns each partition
+     * to one member, and reassigns it when that member leaves or fails. The stream starts at the committed offsets, or
+     * at the earliest record if there are none. It waits for topics that do not exist yet.
      *
-     * <p>When a partition goes to another member nothing more of it is delivered here, and the other one gets it once what this one is working on has been acknowledged and committed, or after ten seconds.
+     * <p>When a partition is revoked, the stream delivers no more of its records. The next owner gets the partition
+     * once the delivered records are acknowledged and committed, or after ten seconds.
      *
-     * <p>A cancelled stream commits what is acknowledged and leaves the group.
+     * <p>Cancelling the stream commits the acknowledged records and leaves the group.
      */
     public Multi<Delivery<K, V>> join(String group, String... topics) {
         return join(Membership.of(group, topics));
     }
 
-    /** As {@link #join(String, String...)}, with more to say: where to begin, patterns of topics, static members, the classic protocol. */
+    /**
+     * Like {@link #join(String, String...)}, with options for the start, topic patterns, static membership and the
+     * classic protocol.
+     */
     public Multi<Delivery<K, V>> join(Membership membership) {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
@@ -277,8 +286,10 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Takes part in a share group (KIP-932): each record goes to one member, whichever is free, and to another if that one does not accept it. There may be more members than partitions; order is not kept unless the group has
-     * it so. Records are locked for this stream only when it asks for some, a hundred at most of each broker.
+     * Joins a share group (KIP-932). The group delivers each record to any one member, and delivers it again unless
+     * that member accepts or rejects it. There may be more members than partitions. Records have no order unless the
+     * group is configured to keep it. The stream acquires records only on demand, at most 100 at a time from each
+     * broker.
      *
      * <pre>{@code
      * consumer.share("mailers", "mails")
@@ -288,7 +299,8 @@ public final class Consumer<K, V> {
      *         .subscribe().with(done -> {}, failure -> log.error("stopped", failure));
      * }</pre>
      *
-     * <p>What cannot be deserialized is rejected where this consumer {@linkplain #skipUnreadable skips} it. When the stream is cancelled, others get what is open at once. Needs a broker that has share groups: Kafka 4.2, Tailrace.
+     * <p>If this consumer {@linkplain #skipUnreadable skips unreadable records}, it rejects them. Cancelling the stream
+     * releases its unacknowledged records at once. Requires Tailrace, or Kafka 4.2 or newer.
      */
     public Multi<SharedRecord<K, V>> share(String group, String... topics) {
         return Multi.createFrom().deferred(() -> {
@@ -309,7 +321,7 @@ public final class Consumer<K, V> {
         });
     }
 
-    /** @return null if the record is skipped */
+    /** Wraps a record for the subscriber. Rejects a skipped record and returns null for it. */
     private @Nullable SharedRecord<K, V> shared(SharingSession.Held held, @Nullable ConsumerRecord<K, V> record) {
         if (record == null) {
             bridge.own().runOnContext(go -> held.say(SharingSession.REJECT, Promise.promise()));
@@ -319,8 +331,8 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Reads records as a member of the group, transforms them and writes the results exactly once. The results and the committed
-     * offsets become visible together or not at all, even if a client or broker is killed.
+     * Reads records as a member of the group, transforms them and writes the results exactly once. The results and the
+     * committed offsets become visible together or not at all, even if a client or broker is killed.
      *
      * <pre>{@code
      * consumer.processInTransactions(Membership.of("billing", "orders"), producer,
@@ -328,9 +340,10 @@ public final class Consumer<K, V> {
      *         .subscribe().with(ended -> {}, failure -> log.error("orders are not billed any more", failure));
      * }</pre>
      *
-     * <p>As {@link Processing#inTransactions}, with up to 256 records at once and in the order of their keys.
+     * <p>This is {@link Processing#inTransactions} with up to 256 records in parallel, in order for each key.
      *
-     * @return completes when the client closes in order; fails with the work, or if another producer has begun with the same transactional id
+     * @return completes when the client closes gracefully. Fails if the work fails, or if another producer starts with
+     *     the same transactional id
      */
     public <L, W> Uni<Void> processInTransactions(
             Membership membership,
@@ -357,34 +370,37 @@ public final class Consumer<K, V> {
     }
 
     /**
-     * Works on the records of a topic as a member of the group, and acknowledges each when the work on it is done.
+     * Processes the records of a topic as a member of the group, and acknowledges each record when its work completes.
      *
-     * @param work begun for each record; as with any {@code Uni}, what blocks belongs on a worker thread
+     * @param work called for each record. It must move blocking calls to a worker thread
      */
     public Processing<K, V> process(
             String group, String topic, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
         return process(group, List.of(topic), work);
     }
 
-    /** As {@link #process(String, String, Function)}, with several topics. */
+    /** Like {@link #process(String, String, Function)}, for several topics. */
     public Processing<K, V> process(
             String group, List<String> topics, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
         return process(Membership.of(group, topics), work);
     }
 
-    /** As {@link #process(String, String, Function)}, with more to say about the group. */
+    /** Like {@link #process(String, String, Function)}, with the options of a {@link Membership}. */
     public Processing<K, V> process(
             Membership membership, Function<? super ConsumerRecord<K, V>, ? extends Uni<?>> work) {
         return Processing.of(
                 membership, (plan, member, each) -> new ProcessingRun<>(plan, member, each, work).run(), this::run);
     }
 
-    /** As {@link #process(Membership)}. */
+    /** Like {@link #process(Membership)}, with the default options. */
     public Processing<K, V> process(String group, String... topics) {
         return process(Membership.of(group, topics));
     }
 
-    /** For work that is still to be given, to {@link Processing#inBatches} or {@link Processing#inTransactions}. */
+    /**
+     * Returns a processing without work. Pass the work to {@link Processing#inBatches} or {@link
+     * Processing#inTransactions}.
+     */
     public Processing<K, V> process(Membership membership) {
         return Processing.of(membership, null, this::run);
     }
@@ -413,7 +429,7 @@ public final class Consumer<K, V> {
         });
     }
 
-    /** @return null if the record is skipped */
+    /** Wraps a record for the subscriber. Acknowledges a skipped record and returns null for it. */
     private @Nullable Delivery<K, V> delivery(
             GroupMember member, AckLedger ledger, long offset, @Nullable ConsumerRecord<K, V> record) {
         if (record == null) {
@@ -423,7 +439,7 @@ public final class Consumer<K, V> {
         return new Delivery<>(record, member, ledger);
     }
 
-    /** Asks for the next portion when the last one has been taken. */
+    /** Emits portions of records, and requests each one only after the previous one has been consumed. */
     private <T> Multi<List<T>> portions(Context caller, Supplier<Future<Void>> begin, Supplier<Future<List<T>>> next) {
         return bridge.uni(caller, begin).onItem().transformToMulti(begun -> Multi.createBy()
                 .repeating()

@@ -9,9 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A record that a group gave to this member. It comes again, to this member or another, unless it is acknowledged.
+ * A record that a group has delivered to this member. Unless it is acknowledged, it is delivered again after a restart
+ * or a rebalance.
  *
- * <p>Acknowledge in any order and from any thread. What is committed is the longest run without a gap, so that nothing that is still worked on is skipped after a crash.
+ * <p>Records may be acknowledged in any order and from any thread. The client commits only up to the first
+ * unacknowledged record, so a crash skips no record whose work is unfinished.
  */
 public final class Delivery<K, V> {
 
@@ -44,9 +46,9 @@ public final class Delivery<K, V> {
     }
 
     /**
-     * Marks the record as processed. It is committed soon, at the latest when the stream ends or the partition goes to another
-     * member. If the partition has gone already, that member gets the record again and the client logs it;
-     * {@link #tryAcknowledge} reports that to the caller.
+     * Marks the record as processed. The client commits about once a second, and when the stream ends or the partition
+     * is revoked. If another member already owns the partition, that member gets the record again and the client logs a
+     * warning. Use {@link #tryAcknowledge} to detect this case.
      */
     public void acknowledge() {
         warnIfLate(tryAcknowledge());
@@ -64,15 +66,16 @@ public final class Delivery<K, V> {
     }
 
     /**
-     * As {@link #acknowledge}, and says whether it was in time.
+     * Like {@link #acknowledge}, but reports whether the acknowledgement was in time.
      *
-     * @return false if the partition went to another member meanwhile, or the stream has ended: the record comes again
+     * @return false if the partition has moved to another member or the stream has ended; the record is then delivered
+     *     again
      */
     public boolean tryAcknowledge() {
         return ledger.acknowledged(record.offset());
     }
 
-    /** As {@link #acknowledge}, for this record and all before it in its partition that this stream has delivered. */
+    /** Acknowledges this record and all earlier records that the stream has delivered from its partition. */
     public void acknowledgeUpToHere() {
         warnIfLate(ledger.acknowledgedUpTo(record.offset()));
     }
@@ -86,9 +89,11 @@ public final class Delivery<K, V> {
     }
 
     /**
-     * As {@link #acknowledge}, and commits at once instead of within a second: up to the first record that is not acknowledged, so that this one is held back by an open one before it.
+     * Acknowledges the record and commits at once. The commit stops at the partition's first unacknowledged record, so
+     * it may not include this one.
      *
-     * @return completes when the group knows. Fails with {@link CommitFailedException} if the partition went to another member meanwhile, or the stream has ended: the record comes again
+     * @return completes when the coordinator has stored the offset. Fails with a {@link CommitFailedException} if the
+     *     partition has moved to another member or the stream has ended; the record is then delivered again
      */
     public Uni<Void> commit() {
         return Uni.createFrom().deferred(() -> {

@@ -10,12 +10,13 @@ import io.vertx.core.net.TrustOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS, in words that Vert.x 4 has too.
+ * TLS settings, in types that Vert.x 4 and 5 share.
  *
- * @param hostNames how they are checked; empty if they are not
- * @param keys what the client shows; null for nothing
+ * @param hostNames the algorithm for host name verification; empty to disable it
+ * @param keys the client's key and certificate; may be null
  * @param trusted the trusted certificates; null for the JVM's defaults
- * @param given a {@link ClientSSLOptions}, with all that it says; null if there is none, as with Vert.x 4, which has no such class
+ * @param given the application's {@link ClientSSLOptions}, or null. The type is {@code Object} because Vert.x 4 lacks
+ *     that class
  */
 record Encryption(
         String hostNames, @Nullable KeyCertOptions keys, @Nullable TrustOptions trusted, @Nullable Object given) {
@@ -56,7 +57,7 @@ record Encryption(
         }
     }
 
-    /** Apart, so that it is loaded with Vert.x 5 only. */
+    /** A separate class, so that it is loaded only with Vert.x 5. */
     private static final class Rest {
 
         static void apply(ClientSSLOptions from, ClientOptionsBase to) {

@@ -12,23 +12,24 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * The records that a broker sent for one partition, without aborted ones. For code that sends its own fetch requests. Pure.
+ * The records of one partition in a fetch response, without aborted ones. This class is for code that sends its own
+ * fetch requests. It does no I/O.
  *
- * @param nextOffset to fetch from next; greater than that of the last record where markers or aborted records come after it
+ * @param nextOffset the offset of the next fetch. It skips markers and aborted records that follow the last record
  */
 public record FetchedRecords(List<ConsumerRecord<byte[], byte[]>> records, long nextOffset) {
 
     private static final TypedRecords<byte[], byte[]> BYTES =
             new TypedRecords<>(new ByteArrayDeserializer(), new ByteArrayDeserializer(), null);
 
-    /** A transaction of which nothing counts, from this offset on. */
+    /** An aborted transaction, and the offset of its first record. */
     public record Aborted(long producerId, long firstOffset) {}
 
     /**
-     * Reads batches, of which the first may begin before the offset that was asked for.
+     * Reads the batches of a response. Records before the requested offset are left out.
      *
-     * @param aborted transactions of which records may be among these; empty if there are none
-     * @throws org.apache.kafka.common.errors.CorruptRecordException if a batch is damaged
+     * @param aborted the aborted transactions that the response lists
+     * @throws org.apache.kafka.common.errors.CorruptRecordException if a batch is corrupt
      */
     public static FetchedRecords read(
             TopicPartition partition, long offset, ByteBuffer batches, List<Aborted> aborted) {

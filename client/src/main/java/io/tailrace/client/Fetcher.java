@@ -41,7 +41,7 @@ final class Fetcher {
     enum Owner {
         /** The application chose them, so a missing one is an error. */
         USER,
-        /** A group hands them out and takes them back: it goes on where there is something. */
+        /** A group assigns and revokes them, so the fetcher waits for missing ones and resets invalid offsets. */
         GROUP
     }
 
@@ -64,10 +64,10 @@ final class Fetcher {
     private final Consumer<Throwable> failure;
     private final Use fetches = new Use("fetch");
 
-    /** Nodes that have been asked and have not answered. */
+    /** The nodes with a fetch in flight. */
     private final Set<Integer> asked = new HashSet<>();
 
-    /** Topics of which the leaders are being looked up. */
+    /** The topics with a metadata request in flight. */
     private final Set<String> askedFor = new HashSet<>();
 
     private @Nullable String grows;
@@ -76,10 +76,11 @@ final class Fetcher {
     private boolean ended;
 
     /**
-     * @param cursors of the stream, which adds and removes them; those that had their turn are put last
-     * @param arrived where answers go
-     * @param arrival called when there are some, or a partition has come to its end
-     * @param failure called if there is no going on
+     * @param cursors the stream's partitions. The fetcher moves a partition to the end when it returns records, for
+     *     fairness
+     * @param arrived receives the fetched records
+     * @param arrival called when records have arrived, or a partition has reached its end offset
+     * @param failure called with a permanent error
      */
     Fetcher(
             Vertx vertx,
@@ -101,7 +102,10 @@ final class Fetcher {
         this.failure = failure;
     }
 
-    /** Also reads partitions that the topic gets from now on: each from its first record, as none is older than the reading. */
+    /**
+     * Also reads partitions that are added to the topic later. They start at offset 0, because all their records are
+     * newer than the stream.
+     */
     void follow(String topic, int partitions) {
         grows = topic;
         partitionsSeen = partitions;
@@ -112,7 +116,7 @@ final class Fetcher {
         brokers.release(fetches);
     }
 
-    /** Fetches from each leader that has no open request and no unconsumed records. */
+    /** Fetches from each leader that has no fetch in flight and no unconsumed records. */
     void fetch() {
         if (ended) {
             return;
@@ -177,7 +181,7 @@ final class Fetcher {
         });
     }
 
-    /** It may have been added a moment ago, and the broker that was asked may not know yet. */
+    /** Handles a partition that the metadata lacks. It may be new, so the stream fails only after a timeout. */
     private void miss(PartitionCursor cursor, int partitions) {
         long nowMs = System.currentTimeMillis();
         if (cursor.missingSinceMs == 0) {
@@ -288,7 +292,10 @@ final class Fetcher {
         }
     }
 
-    /** Records that are gone by age or size cannot be waited for. An offset beyond the end is a mistake, or the log has lost something. */
+    /**
+     * Handles OFFSET_OUT_OF_RANGE. Records that retention has deleted are skipped. An offset beyond the end is the
+     * application's mistake, or the log was truncated.
+     */
     private void reposition(PartitionCursor cursor) {
         cursor.isBusy = true;
         offsets.find(cursor.partition, Start.earliest())

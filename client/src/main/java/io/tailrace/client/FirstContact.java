@@ -16,35 +16,35 @@ import org.jspecify.annotations.Nullable;
  */
 final class FirstContact {
 
-    /** Time to try the other brokers, and for a name that has only just been registered. */
+    /** The time before a failure is reported. It allows attempts with other brokers, and new DNS names to appear. */
     private static final long DOUBT_MS = 4_000;
 
-    /** How long the failure is reported to callers; later ones cause a new attempt. */
+    /** How long callers get the failure before the client tries again. */
     private static final long VERDICT_MS = 2_000;
 
     private boolean isMade;
     private @Nullable KafkaException suspicion;
 
-    /** The broker that the suspicion comes from. */
+    /** The broker whose failure is the suspicion. */
     private String suspect = "";
 
     private long sinceMs;
     private long toldMs;
 
-    /** A broker has answered more than what it speaks. */
+    /** Notes that a broker has responded to a request beyond the handshake. */
     void made() {
         isMade = true;
         suspicion = null;
     }
 
-    /** A connection could not be made, or ended before it was of any use. */
+    /** Notes a connection that failed, or closed before its first response after the handshake. */
     void failed(String broker, Throwable failure, long nowMs) {
         if (isMade) {
             return;
         }
         if (find(SocketException.class, failure) != null) {
-            // Refused, no way there, or no answer to a connection: the broker may be starting, and what came before was
-            // its end.
+            // The connection was refused, unroutable or timed out. The broker may be restarting, which would explain
+            // its earlier failure too.
             if (broker.equals(suspect)) {
                 suspicion = null;
             }
@@ -58,7 +58,7 @@ final class FirstContact {
         suspicion = explain(broker, failure);
     }
 
-    /** What is wrong with the settings; null if nothing seems to be, or it is too early to say. */
+    /** Returns the error in the settings, or null if there is no suspicion or its grace period is still running. */
     @Nullable
     KafkaException verdict(long nowMs) {
         if (suspicion == null || nowMs < sinceMs + DOUBT_MS) {

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Puts together what a broker sends: a length, and as many bytes. Each byte is copied once, to where it stays. */
+/** Splits a broker's byte stream into frames with a length prefix. Each byte is copied once, into its frame. */
 final class Frames implements Consumer<ByteBuf> {
 
     private static final int MAX_BYTES = 128 << 20;
@@ -17,7 +17,7 @@ final class Frames implements Consumer<ByteBuf> {
     private @Nullable ByteBuffer frame;
     private boolean isBroken;
 
-    /** @param nonsense called once if a length cannot be one; nothing is taken after that */
+    /** @param nonsense called once for an invalid length; all later input is ignored */
     Frames(Consumer<ByteBuffer> taker, Runnable nonsense) {
         this.taker = taker;
         this.nonsense = nonsense;

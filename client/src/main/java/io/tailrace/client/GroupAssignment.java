@@ -42,7 +42,7 @@ final class GroupAssignment {
 
     private GroupAssignment() {}
 
-    /** What a member wants and has. */
+    /** Encodes a member's topics and owned partitions. */
     static byte[] subscription(Collection<String> topics, Collection<TopicPartition> owned, int generation) {
         ConsumerProtocolSubscription subscription = new ConsumerProtocolSubscription()
                 .setTopics(List.copyOf(new TreeSet<>(topics)))
@@ -76,7 +76,7 @@ final class GroupAssignment {
         return subscription;
     }
 
-    /** All topics that any member subscribes to. */
+    /** Returns all topics to which any member subscribes. */
     static Set<String> topics(List<JoinGroupResponseMember> members) {
         Set<String> topics = new HashSet<>();
         members.forEach(member -> topics.addAll(subscription(member).topics()));
@@ -84,8 +84,10 @@ final class GroupAssignment {
     }
 
     /**
-     * @param assignor by name
-     * @param partitions of each topic that exists
+     * Assigns the partitions to the members.
+     *
+     * @param assignor the name of the assignor
+     * @param partitions the partition count of each existing topic
      */
     static List<SyncGroupRequestAssignment> share(
             String assignor, List<JoinGroupResponseMember> members, Map<String, Integer> partitions) {
@@ -122,7 +124,7 @@ final class GroupAssignment {
         return write(ConsumerProtocolAssignment.LOWEST_SUPPORTED_VERSION, assignment);
     }
 
-    /** The version stands before the message. */
+    /** Encodes a message with its version as a prefix. */
     private static byte[] write(short version, Message message) {
         ObjectSerializationCache cache = new ObjectSerializationCache();
         ByteBuffer bytes = ByteBuffer.allocate(Short.BYTES + message.size(cache, version));
@@ -130,7 +132,7 @@ final class GroupAssignment {
         return bytes.array();
     }
 
-    /** @param bytes none for a member that gets nothing */
+    /** Decodes an assignment. It has no bytes if the member gets no partitions. */
     static Set<TopicPartition> partitions(byte[] bytes) {
         Set<TopicPartition> partitions = new HashSet<>();
         if (bytes.length > 0) {

@@ -37,7 +37,7 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** How far a group has come: where its members begin, and what they have done. On the client's context only. */
+/** Fetches and commits the offsets of a group. It runs only on the client's context. */
 final class GroupCommits {
 
     private static final int OFFSET_COMMIT_VERSION = 9;
@@ -45,7 +45,7 @@ final class GroupCommits {
     private static final int OFFSET_FETCH_OF_ONE_VERSION = 7;
     private static final int TXN_OFFSET_COMMIT_VERSION = 3;
 
-    /** The member has another epoch by now than it had when it asked: it is to ask again. */
+    /** The member's epoch changed while the request was in flight. A retry uses the new epoch. */
     private static final class EpochHasChanged extends RetriableException {
         private static final long serialVersionUID = 1L;
 
@@ -60,15 +60,15 @@ final class GroupCommits {
     private final Start start;
     private final Predicate<TopicPartition> isAdded;
 
-    /** Where a member begins in a partition. */
+    /** The offset at which a member starts a partition. */
     record Position(long offset, boolean isCommitted) {}
 
-    /** @param late partitions that cannot begin yet, and why */
+    /** @param late the partitions that cannot start yet, each with the cause */
     record Beginnings(Map<TopicPartition, Position> positions, Map<TopicPartition, Throwable> late) {}
 
     /**
-     * @param start where nothing is committed
-     * @param isAdded whether all of a partition was written while the group was at work
+     * @param start the start of partitions without a committed offset
+     * @param isAdded tests whether a partition was created after the member started
      */
     GroupCommits(Brokers brokers, String group, Start start, Predicate<TopicPartition> isAdded) {
         this.brokers = brokers;
@@ -79,7 +79,8 @@ final class GroupCommits {
     }
 
     /**
-     * Where to begin: at what is committed, else at the start. What keeps one partition from beginning now, such as a transaction that is open, or a leader that is away, holds up no other.
+     * Returns the start of each partition: its committed offset, or else the configured start. An open transaction or a
+     * missing leader delays only its own partition.
      */
     Future<Beginnings> beginnings(Collection<TopicPartition> partitions, Seat seat) {
         Map<TopicPartition, Throwable> late = new HashMap<>();
@@ -106,14 +107,15 @@ final class GroupCommits {
         });
     }
 
-    /** What the group has committed of these, of all if there are none. */
+    /** Fetches the committed offsets of these partitions, or of all partitions if the collection is empty. */
     Future<Map<TopicPartition, Long>> committed(Collection<TopicPartition> partitions) {
         return committed(partitions, null, (partition, failure) -> {});
     }
 
     /**
-     * @param seat of a member, which waits for offsets in open transactions; other callers get the offsets committed before
-     * @param held receives the partitions with such offsets
+     * @param seat the calling member, which must wait for offsets in open transactions. Null returns the last committed
+     *     offsets instead
+     * @param held receives the partitions whose offsets are in an open transaction
      */
     private Future<Map<TopicPartition, Long>> committed(
             Collection<TopicPartition> partitions, @Nullable Seat seat, BiConsumer<TopicPartition, Throwable> held) {
@@ -161,7 +163,7 @@ final class GroupCommits {
         return committed;
     }
 
-    /** Brokers before Kafka 3.0, and others without a newer version, answer for one group at a time. */
+    /** Uses the old version of OffsetFetch, with a single group, for brokers such as Kafka before 3.0. */
     private Future<Map<TopicPartition, Long>> committedOfOne(
             Connection connection,
             Map<String, List<Integer>> partitions,
@@ -210,7 +212,10 @@ final class GroupCommits {
         }
     }
 
-    /** Commits what is acknowledged. Fails if a partition is left out; whatever did not get through is tried with the next commit. */
+    /**
+     * Commits the positions of the ledgers. Fails if the coordinator rejects any partition; the next commit includes
+     * that partition again.
+     */
     Future<Void> commit(Map<TopicPartition, AckLedger> ledgers, Seat seat) {
         Map<TopicPartition, Long> positions = new HashMap<>();
         ledgers.forEach((partition, ledger) -> {
@@ -261,7 +266,7 @@ final class GroupCommits {
         return List.copyOf(byTopic.values());
     }
 
-    /** Lets a group without members go on from there. */
+    /** Sets the offsets of a group that has no members. */
     Future<Void> reset(Map<TopicPartition, Long> positions) {
         return brokers.coordinator(group)
                 .compose(connection -> connection.<OffsetCommitResponseData>ask(
@@ -279,7 +284,7 @@ final class GroupCommits {
                 });
     }
 
-    /** Commits these if the transaction is. */
+    /** Commits offsets as part of a transaction. */
     Future<Void> commit(String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Seat seat) {
         Map<String, TxnOffsetCommitRequestTopic> byTopic = new HashMap<>();
         positions.forEach((partition, position) -> byTopic.computeIfAbsent(

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steering.Steered {
 
-    /** Records of one partition, and where to note that they are done. */
+    /** Records of one partition, and the ledger that tracks their acknowledgements. */
     record Delivered(RawRecords records, AckLedger ledger) {}
 
     /** @param topic the id of the partition's topic; a recreated topic has another id and another log */
@@ -39,12 +39,15 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     private static final Logger log = LoggerFactory.getLogger(GroupMember.class);
 
-    /** Before partitions are tried again that cannot be read yet. Grows with each attempt, until there have been many. */
+    /**
+     * The backoff for partitions that cannot be read yet. It grows by this amount with each attempt, up to {@link
+     * #MANY} times.
+     */
     private static final long PAUSE_MS = 100;
 
     private static final int MANY = 10;
 
-    /** How long a partition that another member should have is kept for records that are being worked on. */
+    /** How long a revoked partition waits for the records that the application is processing. */
     private static final Duration LAST_WORK = Duration.ofSeconds(10);
 
     private static final Duration LAST_COMMIT = Duration.ofSeconds(3);
@@ -80,7 +83,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private boolean isEnding;
     private @Nullable Future<Void> left;
 
-    /** @param user notifies the program of its partitions */
+    /** @param user the context on which the application's listener runs */
     GroupMember(
             Vertx vertx,
             Bridge bridge,
@@ -136,14 +139,14 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                     deliveries.add(new Delivered(records, owner.ledger()));
                 }
             }
-            // Of partitions that others have by now.
+            // Skips a portion that has only records of revoked partitions.
             return deliveries.isEmpty() && !portion.isEmpty() ? next() : Future.succeededFuture(deliveries);
         });
     }
 
-    // How it ends
+    // Leaving
 
-    /** Waits for what the user is working on, and then leaves the group. */
+    /** Waits for the records that the application is processing, and then leaves the group. */
     @Override
     public Future<Void> finish() {
         isEnding = true;
@@ -151,7 +154,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return lastWork(owned).eventually(this::leave).eventually(reader::finish);
     }
 
-    /** As {@link #finish}, but for no longer than a partition waits that another member should have. */
+    /** Like {@link #finish}, but waits at most as long as for a revoked partition. */
     Future<Void> end() {
         return left != null ? left : Attempts.within(vertx, LAST_WORK, finish()).transform(late -> leave());
     }
@@ -166,7 +169,10 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return leaveInHaste().transform(any -> reader.stopWithVertx(cause));
     }
 
-    /** There may be no time for the response to the last commit. Brokers handle the requests of a connection in order, so the member leaves right behind it. */
+    /**
+     * Leaves without waiting for the response to the final commit. Brokers handle the requests of a connection in
+     * order, so the commit comes first.
+     */
     private Future<?> leaveInHaste() {
         Future<Void> leaving = leave();
         Future<Void> leaveSent = leaving.isComplete() ? leaving : protocol.leave();
@@ -197,7 +203,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return left;
     }
 
-    /** The group does not wait for a member that has found no coordinator yet. */
+    /** Sends the leave request. A member that has never found its coordinator does not wait for the response. */
     private Future<Void> tellGroup() {
         Future<Void> leaveSent = protocol.leave();
         return wasMember || brokers.knowsCoordinator(membership.group()) ? leaveSent : Future.succeededFuture();
@@ -216,7 +222,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 .toList();
     }
 
-    // What the group says
+    // Events of the group protocol
 
     @Override
     public void joined() {
@@ -285,9 +291,11 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return giveBack(target).mapEmpty();
     }
 
-    // Partitions that come and go
+    // Reconciliation
 
-    /** Brings what this member has to what it should have: gives back first, then takes. */
+    /**
+     * Moves the owned partitions towards the target assignment. It revokes partitions first, and then starts new ones.
+     */
     private void move() {
         if (isMoving || isEnding) {
             return;
@@ -298,7 +306,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         giveBack(aim)
                 .compose(given -> {
                     if (given) {
-                        protocol.moved(true); // others wait for it
+                        protocol.moved(true); // other members wait for these partitions
                     }
                     return takeOver(aim);
                 })
@@ -325,7 +333,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         log.warn("group {}: {} cannot be read yet: {}", membership.group(), late, String.valueOf(why));
     }
 
-    /** @return whether there was something to give back */
+    /** Revokes the partitions that the assignment lacks. Returns true if there were any. */
     private Future<Boolean> giveBack(Map<TopicPartition, Uuid> wanted) {
         Map<TopicPartition, Owned> leaving = new HashMap<>(owned);
         leaving.entrySet().removeIf(mine -> mine.getValue().topic().equals(wanted.get(mine.getKey())));
@@ -349,7 +357,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 });
     }
 
-    /** Completes when the user has nothing of these partitions. Nothing more of them is handed out. */
+    /** Stops delivering these partitions, and completes when the application has finished their records. */
     private Future<Void> lastWork(Map<TopicPartition, Owned> partitions) {
         Promise<Void> done = Promise.promise();
         Future.join(partitions.values().stream()
@@ -359,7 +367,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return done.future();
     }
 
-    /** @return why some of them cannot begin yet; null if all have */
+    /** Starts the newly assigned partitions. Returns the reason why some cannot start yet, or null. */
     private Future<@Nullable Throwable> takeOver(Map<TopicPartition, Uuid> wanted) {
         Map<TopicPartition, Uuid> coming = new HashMap<>(wanted);
         coming.keySet().removeAll(owned.keySet());
@@ -391,7 +399,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return new Owned(topic, new AckLedger(start.offset(), start.isCommitted()));
     }
 
-    /** With all of them at once, so that one request asks for them. */
+    /** Starts all partitions together, so that one fetch request includes them. */
     private void begin(Map<TopicPartition, Owned> taken) {
         owned.putAll(taken);
         Map<TopicPartition, Long> from = new HashMap<>();
@@ -416,7 +424,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         tellUser();
     }
 
-    // What the user wants of single partitions
+    // Pausing and seeking
 
     @Override
     public Set<TopicPartition> partitions() {
@@ -424,14 +432,14 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     }
 
     @Override
-    @SuppressWarnings("removal") // Kafka has no other way to name a member
+    @SuppressWarnings("removal") // Kafka has no other way to create group metadata
     public ConsumerGroupMetadata group() {
         GroupProtocol.Seat seat = protocol.seat();
         return new ConsumerGroupMetadata(
                 membership.group(), seat.epoch(), seat.memberId(), Optional.ofNullable(seat.instanceId()));
     }
 
-    /** Delivers nothing more of the partition until each that holds it has released it. */
+    /** Pauses the partition until all its holders have released it. */
     @Override
     public void hold(TopicPartition partition, Object holder) {
         holders.computeIfAbsent(partition, first -> new HashSet<>()).add(holder);
@@ -447,7 +455,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         }
     }
 
-    /** Goes on from there. What was delivered before can be acknowledged no more. */
+    /** Continues at the offset with a new ledger, so that earlier deliveries can no longer be acknowledged. */
     @Override
     public void seek(TopicPartition partition, long offset) {
         Owned mine = owned.get(partition);
@@ -458,7 +466,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         }
     }
 
-    /** From any thread. Delivers the records from where the group has committed, as it does for a partition that is new to this member. */
+    /** Restarts the partition at its committed offset, as if it were newly assigned. Thread-safe. */
     void readAgain(TopicPartition partition, AckLedger ledger) {
         ifCurrent(partition, ledger, () -> {
             reader.remove(List.of(partition));
@@ -467,7 +475,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         });
     }
 
-    /** From any thread. Delivers the records again from the first unacknowledged one. */
+    /** Delivers the partition again from its first unacknowledged record. Thread-safe. */
     void rewind(TopicPartition partition, AckLedger ledger) {
         ifCurrent(partition, ledger, () -> seek(partition, ledger.position()));
     }
@@ -483,13 +491,13 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     // Commits
 
-    /** From any thread. Completes when the group knows that all before the end is acknowledged, as it is. */
+    /** Commits at once, and completes when all offsets before {@code end} are committed. Thread-safe. */
     Uni<Void> commit(TopicPartition partition, AckLedger ledger, long end) {
         return bridge.uni(() -> brokers.patiently(() -> regularCommits.commitNow(partition, ledger, end))
                 .recover(failure -> RegularCommits.late(failure, partition, ledger, end)));
     }
 
-    /** What is acknowledged from now on comes too late. */
+    /** Commits these partitions for the last time. Later acknowledgements fail. */
     private Future<Void> commitAtLast(Map<TopicPartition, Owned> partitions) {
         Map<TopicPartition, AckLedger> ledgers = ledgers(partitions);
         ledgers.values().forEach(AckLedger::lose);
@@ -497,7 +505,10 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 vertx, LAST_COMMIT, brokers.patiently(LAST_COMMIT, () -> commits.commit(ledgers, protocol.seat())));
     }
 
-    /** As part of a transaction. Called on the context of the client that has the transaction, which may be another one. */
+    /**
+     * Commits offsets as part of a transaction. The caller runs on the context of the transaction's client, which may
+     * differ from this member's.
+     */
     Future<Void> commitIn(TransactionSession session, Map<TopicPartition, Long> positions, Runnable check) {
         Context caller = bridge.caller();
         return session.addOffsets(membership.group()).compose(writer -> {

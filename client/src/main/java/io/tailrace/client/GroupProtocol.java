@@ -9,53 +9,59 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** How a member and the coordinator of its group talk. On the client's context only. */
+/** The protocol between a member and its group coordinator. It runs only on the client's context. */
 interface GroupProtocol {
 
-    /** What the member does about it. */
+    /** The callbacks through which the protocol controls the member. */
     interface Member {
 
-        /** It is in the group. */
+        /** Called when the coordinator has accepted the member. */
         void joined();
 
-        /** These partitions are the member's, each with the id of its topic, if the protocol has them. Whatever else it has it gives back. */
+        /**
+         * Sets the target assignment, with the topic id of each partition if the protocol has ids. The member revokes
+         * all other partitions.
+         */
         void assign(Map<TopicPartition, Uuid> wanted);
 
-        /** Other members have all of its partitions by now. */
+        /** Called when the group has removed the member and reassigned its partitions. */
         void lose(String why);
 
-        /** Finishes what has begun, commits, and has nothing afterwards. */
+        /** Finishes running work, commits, and revokes all partitions. */
         Future<Void> giveBackAll();
 
-        /** What it has, and what it is about to begin with or to give back. */
+        /** Returns the member's partitions, including those that it is starting or revoking. */
         Map<TopicPartition, Uuid> owned();
 
-        /** Whether to try again; else the failure has ended the stream. */
+        /**
+         * Returns true if the protocol should retry after this failure. Otherwise the member has handled it, usually by
+         * failing the stream.
+         */
         boolean canPass(Throwable failure);
     }
 
     /**
-     * By what the coordinator knows a member.
+     * Identifies a member in requests to the coordinator.
      *
-     * @param epoch or generation
-     * @param instanceId of a static member
-     * @param isChecked whether the coordinator checks the epoch of a member that fetches committed offsets
+     * @param epoch the member epoch, or the generation in a classic group
+     * @param instanceId null unless the member is static
+     * @param isChecked true if the coordinator checks the epoch in OffsetFetch requests
      */
     record Seat(String memberId, int epoch, @Nullable String instanceId, boolean isChecked) {
 
-        /** Of clients that are no members. Coordinators accept offsets from them while the group has none. */
+        /** Identifies a client outside the group. Coordinators accept its offsets only while the group is empty. */
         static final Seat NONE = new Seat("", -1, null, false);
     }
 
     Seat seat();
 
-    /** Joins the group with the first call; then it wants other topics. */
+    /** Sets the subscribed topics. The first call joins the group. */
     void subscribe(Collection<String> topics);
 
-    /** What the member has changed. */
+    /** Called after the member has revoked or started partitions. */
     void moved(boolean hasGivenBack);
 
-    /** The last word. A static member only goes away for a while, and gets its partitions when it is back in time. */
+    /** Leaves the group. A static member keeps its assignment until its session expires. */
     Future<Void> leave();
 
     /**

@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What brokers are asked about groups. On the client's context only. */
+/** Sends the admin requests for groups. It runs only on the client's context. */
 final class GroupRequests {
 
     private static final int LIST_VERSION = 5;
@@ -43,7 +43,7 @@ final class GroupRequests {
         this.questions = new Questions(brokers);
     }
 
-    /** Each node knows those that it coordinates. */
+    /** Lists the groups of all nodes, because each node knows only the groups that it coordinates. */
     Future<Set<String>> names() {
         return brokers.patiently(brokers::members).compose(nodes -> {
             List<Future<ListGroupsResponseData>> asked = new ArrayList<>();

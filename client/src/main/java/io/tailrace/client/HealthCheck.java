@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
-/** Asks brokers where partitions end, and compares that with how far streams are. On the client's context only. */
+/** Fetches the end offsets of the streams' partitions, and computes their lag. It runs only on the client's context. */
 final class HealthCheck {
 
-    /** Health checks need a quick answer. */
+    /** Short enough for a readiness probe. */
     private static final Duration AT_MOST = Duration.ofSeconds(3);
 
     private static final Future<Long> UNKNOWN = Future.failedFuture("not asked");
@@ -29,7 +29,7 @@ final class HealthCheck {
         this.lifecycle = lifecycle;
     }
 
-    /** Does not fail. */
+    /** Runs the check. The result never fails; it contains any failure. */
     Future<ClientHealth> run() {
         List<Reading> reading = lifecycle.reading();
         OffsetLookup offsets = new OffsetLookup(brokers);

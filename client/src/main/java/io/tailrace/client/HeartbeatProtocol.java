@@ -15,7 +15,10 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The consumer protocol (KIP-848): the coordinator shares out partitions, and each member only says that it is there and what it has. On the client's context only. */
+/**
+ * The consumer group protocol of KIP-848. The coordinator assigns the partitions, and members report their owned
+ * partitions in heartbeats. It runs only on the client's context.
+ */
 final class HeartbeatProtocol implements GroupProtocol {
 
     private static final int VERSION = 1;
@@ -170,7 +173,7 @@ final class HeartbeatProtocol implements GroupProtocol {
         beatIn(PAUSE_MS);
     }
 
-    /** The coordinator has ids of topics, all others their names. */
+    /** Resolves the topic ids of an assignment to names, and passes it to the member. */
     private void name(Map<Uuid, List<Integer>> assigned) {
         brokers.names(assigned.keySet()).onComplete(named -> {
             if (hasLeft || target != assigned) {
@@ -183,7 +186,7 @@ final class HeartbeatProtocol implements GroupProtocol {
                 member.assign(wanted);
             }
             if (named.failed() ? member.canPass(named.cause()) : named.result().size() < assigned.size()) {
-                vertx.setTimer(LONG_PAUSE_MS, due -> name(assigned)); // a topic that was deleted, or is too new
+                vertx.setTimer(LONG_PAUSE_MS, due -> name(assigned)); // a topic was deleted, or the metadata does not have it yet
             }
         });
     }

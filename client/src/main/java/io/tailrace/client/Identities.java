@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 /** Supplies the producer id and epoch of a {@link Writer}. It runs only on the client's context. */
 interface Identities {
 
-    /** Asked before the first batch for a partition, and again after {@link #renounce}. */
+    /** Returns the identity for a partition. Called before its first batch, and again after {@link #renounce}. */
     Future<Identity> of(TopicPartition partition);
 
-    /** Brokers have lost count of what came from the last identity, or may have. */
+    /** Discards the identity, because the brokers may have lost its sequence numbers. */
     void renounce(Throwable cause);
 
-    /** What all transactions of this writer belong to; null if it writes outside of transactions. */
+    /** Returns the transactional id, or null for a writer outside of transactions. */
     default @Nullable String transactionalId() {
         return null;
     }

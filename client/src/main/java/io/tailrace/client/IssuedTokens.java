@@ -36,7 +36,7 @@ final class IssuedTokens implements Tokens {
     private @Nullable Future<String> current;
     private long freshUntilMs;
 
-    /** @param scope empty for what the service gives unasked */
+    /** @param scope empty for the service's default scope */
     IssuedTokens(URI issuer, String client, String secret, String scope) {
         if (issuer.getHost() == null) {
             throw new IllegalArgumentException("not the address of a log-in service: " + issuer);

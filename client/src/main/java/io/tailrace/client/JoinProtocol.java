@@ -40,13 +40,16 @@ final class JoinProtocol implements GroupProtocol {
     private static final int SESSION_TIMEOUT_MS = 45_000;
     private static final int REBALANCE_TIMEOUT_MS = 60_000;
 
-    /** The coordinator waits for the members of the group: for five minutes with the defaults of Kafka's own consumers. */
+    /**
+     * The timeout of JoinGroup. The coordinator waits for all members, which takes up to five minutes with the defaults
+     * of Kafka's consumers.
+     */
     private static final Duration JOIN = Duration.ofMinutes(5).plusSeconds(5);
 
     private static final long HEARTBEAT_MS = 3_000;
     private static final long PAUSE_MS = 100;
 
-    /** How often the leader looks whether topics have other partitions. */
+    /** The leader checks for new partitions once in this many heartbeats. */
     private static final int BEATS_TO_LOOK = 3;
 
     private static final String CONSUMERS = "consumer";
@@ -58,20 +61,22 @@ final class JoinProtocol implements GroupProtocol {
     private final @Nullable String instanceId;
     private final Member member;
 
-    /** The coordinator answers a member that joins when all others have joined too. */
+    /** A separate connection, because the response to JoinGroup waits for all other members. */
     private final Use joins = new Use("group");
 
     private Set<String> topics = Set.of();
     private String memberId = "";
     private int generation = NONE;
 
-    /** What all members want together, and how many partitions there were. */
+    /** The topics of all members and their partition counts, on which an assignment was based. */
     private record Shared(Set<String> topics, Map<String, Integer> partitions) {}
 
-    /** What this member has shared out as the leader; null if it is not. */
+    /** The basis of the current assignment; null unless this member is the leader. */
     private @Nullable Shared shared;
 
-    /** Whether some member cannot keep its partitions while others join. */
+    /**
+     * True if some member lacks cooperative rebalancing, so that all members revoke their partitions before they join.
+     */
     private boolean isEager;
 
     private boolean isJoining;
@@ -99,7 +104,7 @@ final class JoinProtocol implements GroupProtocol {
         join();
     }
 
-    /** The others get what was given back when all have joined once more. */
+    /** Rejoins after a cooperative revocation, because only the next rebalance assigns the revoked partitions. */
     @Override
     public void moved(boolean hasGivenBack) {
         if (hasGivenBack && !isEager) {
@@ -223,7 +228,7 @@ final class JoinProtocol implements GroupProtocol {
         });
     }
 
-    /** The coordinator has said no. */
+    /** An error code in a response of the coordinator. */
     private static final class Refusal extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -277,7 +282,7 @@ final class JoinProtocol implements GroupProtocol {
         timer = vertx.setTimer(ms, due -> join());
     }
 
-    // Being there
+    // Heartbeats
 
     private void beatIn(long ms) {
         vertx.cancelTimer(timer);
@@ -322,7 +327,7 @@ final class JoinProtocol implements GroupProtocol {
                 });
     }
 
-    /** Added partitions are assigned when all members have rejoined. */
+    /** Rejoins if the partition counts have changed, so that the group assigns the new partitions. */
     private void look() {
         Shared before = shared;
         if (before != null && !before.topics().isEmpty() && ++beats % BEATS_TO_LOOK == 0) {

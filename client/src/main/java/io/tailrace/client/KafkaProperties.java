@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Settings as Kafka's own clients take them, in the words of this one. What has no meaning here is left out, as Kafka's clients do.
+ * Translates the properties of Kafka's clients into the options of this client. Unknown properties are ignored, as
+ * Kafka's clients ignore them.
  *
  * <pre>{@code
  * KafkaProperties settings = new KafkaProperties(Map.of("bootstrap.servers", "localhost:9092", "compression.type", "zstd"));
@@ -59,7 +60,11 @@ public final class KafkaProperties {
         this.all.values().removeIf(value -> value == null);
     }
 
-    /** @throws IllegalArgumentException if one of them cannot be read; says which */
+    /**
+     * Returns the client options, and logs a warning for each well-known property that has no effect.
+     *
+     * @throws IllegalArgumentException if a property is invalid; the message names it
+     */
     public ClientOptions options() {
         withoutEffect().forEach(name -> log.warn("{}={} has no effect in this client", name, all.get(name)));
         ClientOptions options = ClientOptions.of(text("bootstrap.servers", "localhost:9092"))
@@ -85,7 +90,9 @@ public final class KafkaProperties {
                 .toList();
     }
 
-    /** Where a stream begins without a commit: {@code auto.offset.reset}, the end unless said, as with Kafka's clients. */
+    /**
+     * Returns the start that {@code auto.offset.reset} selects. The default is {@code latest}, as in Kafka's clients.
+     */
     public Start start() {
         return read("auto.offset.reset", Start.latest(), it -> switch (it) {
             case "earliest" -> Start.earliest();
@@ -99,7 +106,7 @@ public final class KafkaProperties {
         });
     }
 
-    /** The membership with {@link #start}, {@code group.instance.id} and {@code group.protocol}. */
+    /** Returns the membership with {@link #start}, {@code group.instance.id} and {@code group.protocol} applied. */
     public Membership apply(Membership membership) {
         Membership mine = membership.startingAt(start());
         String instance = text("group.instance.id", "");
@@ -111,7 +118,7 @@ public final class KafkaProperties {
                 : mine;
     }
 
-    /** The producer with {@code transactional.id} and {@code transaction.timeout.ms}. */
+    /** Returns the producer with {@code transactional.id} and {@code transaction.timeout.ms} applied. */
     public <K, V> Producer<K, V> apply(Producer<K, V> producer) {
         String id = text("transactional.id", "");
         return id.isEmpty()
@@ -119,21 +126,27 @@ public final class KafkaProperties {
                 : producer.withTransactions(id, duration("transaction.timeout.ms", Producer.LONGEST_TRANSACTION));
     }
 
-    /** Of {@code key.deserializer} or {@code value.deserializer}, a class or its name; for text unless said. */
+    /**
+     * Creates the {@code key.deserializer} or {@code value.deserializer}, given as a class or its name. The default
+     * reads strings.
+     */
     public <T> Deserializer<T> deserializer(boolean isKey) {
         Deserializer<T> made = make((isKey ? "key" : "value") + ".deserializer", StringDeserializer.class);
         made.configure(all, isKey);
         return made;
     }
 
-    /** Of {@code key.serializer} or {@code value.serializer}, a class or its name; for text unless said. */
+    /**
+     * Creates the {@code key.serializer} or {@code value.serializer}, given as a class or its name. The default writes
+     * strings.
+     */
     public <T> Serializer<T> serializer(boolean isKey) {
         Serializer<T> made = make((isKey ? "key" : "value") + ".serializer", StringSerializer.class);
         made.configure(all, isKey);
         return made;
     }
 
-    @SuppressWarnings("unchecked") // the user that names a class is responsible for its type
+    @SuppressWarnings("unchecked") // the application is responsible for the type of the class that it names
     private <T> T make(String name, Class<?> usual) {
         Object given = all.getOrDefault(name, usual);
         try {
@@ -176,7 +189,7 @@ public final class KafkaProperties {
         return texts;
     }
 
-    /** Kafka's clients take lists too, as Spring Boot gives them. */
+    /** Returns a value as text. Lists are joined with commas, because Spring Boot passes some properties as lists. */
     private static String text(Object value) {
         return value instanceof Collection<?> some
                 ? some.stream().map(String::valueOf).collect(Collectors.joining(","))

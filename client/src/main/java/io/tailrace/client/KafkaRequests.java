@@ -7,8 +7,8 @@ import io.vertx.core.net.SocketAddress;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Sends single requests of Kafka's protocol, with TLS and login as the options have them. It neither retries nor looks for leaders. The broker's mirror uses
- * it; applications use {@link TailraceClient}.
+ * Sends single requests of Kafka's protocol, with the TLS and login settings of the options. It neither retries nor
+ * looks up leaders. The broker's mirror uses it; applications use {@link TailraceClient}.
  *
  * <p>All calls must come from one Vert.x context.
  */
@@ -22,7 +22,8 @@ public final class KafkaRequests {
     }
 
     /**
-     * Sends a request in the highest version that the broker has, up to {@code newest}. Fetches have their own connection, because they wait.
+     * Sends a request in the highest version that the broker supports, up to {@code newest}. Fetches use a separate
+     * connection, because the broker may delay their responses.
      *
      * @return fails with Kafka's {@code UnsupportedVersionException} if that version cannot express the request
      */
@@ -32,7 +33,7 @@ public final class KafkaRequests {
                 .compose(connection -> connection.ask(request, newest));
     }
 
-    /** Closes all connections; open and later requests fail. */
+    /** Closes all connections. Requests in flight and later requests fail. */
     public Future<Void> close() {
         return connections.end(new IllegalStateException("the connections are closed"));
     }

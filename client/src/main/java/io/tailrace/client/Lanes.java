@@ -7,18 +7,16 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What may be worked on now: many things at once, but of each lane one after the other, in the order in which they came. Lanes take turns. Pure.
- */
+/** Schedules items in parallel, but one at a time and in order within each lane. Lanes take turns. Pure. */
 final class Lanes<L, T> {
 
-    /** Something to do, and the lane to report as free after it. */
+    /** An item to process, and the lane to pass to {@link #done} afterwards. */
     record Job<L, T>(L lane, T item) {}
 
     private final int parallel;
     private final Map<L, Deque<T>> waiting = new HashMap<>();
 
-    /** Those that have something to do and nothing in work. */
+    /** The lanes that have a waiting item and no running one. */
     private final Deque<L> ready = new ArrayDeque<>();
 
     private int inWork;
@@ -37,7 +35,7 @@ final class Lanes<L, T> {
         line.add(item);
     }
 
-    /** The next thing to begin; null if there is none, or enough is in work. */
+    /** Returns the next job, or null if no lane is ready or the parallelism is reached. */
     @Nullable
     Job<L, T> next() {
         if (inWork >= parallel || ready.isEmpty()) {
@@ -48,7 +46,7 @@ final class Lanes<L, T> {
         return new Job<>(lane, waiting.getOrDefault(lane, new ArrayDeque<>()).remove());
     }
 
-    /** What was in work in the lane is done. */
+    /** Notes that the lane's running item has finished. */
     void done(L lane) {
         inWork--;
         if (waiting.getOrDefault(lane, new ArrayDeque<>()).isEmpty()) {

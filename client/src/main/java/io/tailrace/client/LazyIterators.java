@@ -12,7 +12,7 @@ final class LazyIterators {
 
     private LazyIterators() {}
 
-    /** @param make may return null, which is an element like others */
+    /** @param make may return null, which the iterator passes on */
     static <P, T> Iterator<@Nullable T> map(Iterable<P> all, Function<P, @Nullable T> make) {
         Iterator<P> rest = all.iterator();
         return new Iterator<>() {
@@ -29,7 +29,7 @@ final class LazyIterators {
         };
     }
 
-    /** The elements of all of these, one after the other. */
+    /** Returns an iterator over the elements of all iterators, in order. */
     static <P, T> Iterator<@Nullable T> concat(Iterable<P> all, Function<P, Iterator<@Nullable T>> elements) {
         Iterator<P> rest = all.iterator();
         return new Iterator<>() {

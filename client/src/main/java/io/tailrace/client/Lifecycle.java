@@ -16,26 +16,29 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open parts of a client, and the order in which they close. Streams close first, because their handlers may send records. Writers then finish, and remaining work fails.
- * On the client's context only.
+ * The open parts of a client, and the order in which they close. Streams close first, because their handlers may send
+ * records. Writers then finish, and remaining work fails. It runs only on the client's context.
  */
 final class Lifecycle {
 
     /** An open stream or writer. */
     interface Part {
 
-        /** Begins nothing new, and completes when all that has begun is done. */
+        /** Starts no new work, and completes when the running work has finished. */
         Future<Void> finish();
 
         /** Stops at once. Remaining work fails with the cause. Completes when the brokers have been notified. */
         Future<Void> stop(Throwable cause);
 
-        /** As {@link #stop}, because Vert.x closes. An endless stream completes normally, since a redeployment is no failure. */
+        /**
+         * Like {@link #stop}, when Vert.x closes. An endless stream completes normally, since a redeployment is no
+         * failure.
+         */
         default Future<Void> stopWithVertx(Throwable cause) {
             return stop(cause);
         }
 
-        /** What it reads now, without the lag, which only brokers know. */
+        /** Returns the partitions that this part reads. Their lag is unknown, because it needs a request. */
         default List<Reading> reading() {
             return List.of();
         }
@@ -61,9 +64,10 @@ final class Lifecycle {
     }
 
     /**
-     * Fails if the client is closing.
+     * Registers a stream. Fails if the client is closing.
      *
-     * @param user where the stream is read. If that is another Vert.x than the client's, the stream ends with either
+     * @param user the subscriber's context. If it belongs to another Vert.x instance, the stream ends when either
+     *     instance closes
      */
     Future<Void> open(Part stream, Context user) {
         if (streamsRefused != null) {
@@ -89,7 +93,7 @@ final class Lifecycle {
         }
     }
 
-    /** Why the client rejects new records; null while it accepts them. */
+    /** Returns the reason why the client rejects new records, or null while it accepts them. */
     @Nullable
     Throwable recordsRefused() {
         return recordsRefused;
@@ -123,12 +127,15 @@ final class Lifecycle {
         writers.remove(writer);
     }
 
-    /** @param atMost the time for running work; zero stops it at once. Members always leave their groups, and get extra time for that if it is zero */
+    /**
+     * @param atMost the timeout for running work; zero stops it at once. Members always leave their groups, and get
+     *     extra time for that if it is zero
+     */
     Future<Void> close(Duration atMost) {
         return close(atMost, new IllegalStateException("the client is closed"), Part::stop);
     }
 
-    /** Vert.x is closing, or the verticle that has made the client is gone. */
+    /** Closes the client because Vert.x is closing, or the verticle that created the client is undeployed. */
     Future<Void> closeWithVertx() {
         return close(Duration.ZERO, vertxIsClosed(), Part::stopWithVertx);
     }

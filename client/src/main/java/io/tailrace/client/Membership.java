@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a consumer in a group, beyond the group's name and topics. Immutable.
+ * The group, the topics and the options of a group member. Immutable.
  *
  * <pre>{@code
  * consumer.join(Membership.of("workers", "orders").startingAt(Start.latest()).as("worker-7"));
@@ -50,7 +50,7 @@ public final class Membership {
         this.listener = listener;
     }
 
-    /** In these topics. One that does not exist yet is read as soon as it does. */
+    /** Subscribes to these topics. The stream waits for topics that do not exist yet. */
     public static Membership of(String group, String... topics) {
         return of(group, List.of(topics));
     }
@@ -59,13 +59,14 @@ public final class Membership {
         return new Membership(group, topics, null, Start.earliest(), null, false, Set.of(), null, all -> {});
     }
 
-    /** In all topics of which the whole name matches; those too that are created later, some seconds after that. */
+    /** Subscribes to all topics whose whole name matches the pattern. New topics are found within a few seconds. */
     public static Membership matching(String group, Pattern topics) {
         return new Membership(group, List.of(), topics, Start.earliest(), null, false, Set.of(), null, all -> {});
     }
 
     /**
-     * In these partitions alone, whatever other streams read: the program shares them out itself. The group stores the offsets of what is acknowledged, and must have no members.
+     * Reads exactly these partitions, without joining the group. The application is responsible for dividing partitions
+     * among its streams. The group only stores the offsets, and must have no members.
      */
     public static Membership ofPartitions(String group, Collection<TopicPartition> partitions) {
         if (partitions.isEmpty()) {
@@ -77,17 +78,26 @@ public final class Membership {
                 group, topics, null, Start.earliest(), null, false, Set.copyOf(partitions), null, all -> {});
     }
 
-    /** Where to begin in partitions in which the group has committed nothing; with the first record unless said. Partitions that are added later are read from their first record in any case. */
+    /**
+     * Sets the start for partitions without a committed offset. The default is the earliest record. Partitions that are
+     * added later always start at their earliest record.
+     */
     public Membership startingAt(Start where) {
         return new Membership(group, topics, pattern, where, instanceId, isClassic, partitions, steering, listener);
     }
 
-    /** As a static member (KIP-345): one that ends and comes back in time, with the same id, has the partitions that it had, and no other member notices. */
+    /**
+     * Makes this a static member (KIP-345). If it restarts with the same id within the session timeout, it gets its
+     * partitions back without a rebalance.
+     */
     public Membership as(String id) {
         return new Membership(group, topics, pattern, start, id, isClassic, partitions, steering, listener);
     }
 
-    /** By the protocol of Kafka before 4.0, in which members share out partitions themselves. Chosen by itself where brokers know no other; needed to be in one group with clients that know no other. */
+    /**
+     * Uses the classic group protocol, in which a member assigns the partitions. The client selects it automatically
+     * for brokers before Kafka 4.0. Select it explicitly to share a group with clients that support no other.
+     */
     public Membership classic() {
         return new Membership(group, topics, pattern, start, instanceId, true, partitions, steering, listener);
     }
@@ -98,10 +108,11 @@ public final class Membership {
     }
 
     /**
-     * Reports all partitions of the stream whenever its assignment changes. A partition is first reported when its start offset is known. So a
-     * stream that starts at {@link Start#latest} gets all records that are written from then on.
+     * Reports all partitions of the stream whenever its assignment changes. A partition is first reported when its
+     * start offset is known. So a stream that starts at {@link Start#latest} gets all records that are written from
+     * then on.
      *
-     * @param onChange called on the Vert.x context that subscribes
+     * @param onChange called on the subscriber's Vert.x context
      */
     public Membership onPartitions(Consumer<? super Set<TopicPartition>> onChange) {
         return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, steering, onChange);
@@ -133,7 +144,7 @@ public final class Membership {
         return instanceId;
     }
 
-    /** Those that the program has chosen; empty if the group shares them out. */
+    /** Returns the partitions that the application has chosen; empty if the group assigns them. */
     Set<TopicPartition> partitions() {
         return partitions;
     }

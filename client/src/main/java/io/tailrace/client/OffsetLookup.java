@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Asks the leaders of partitions at which offset a start is. On the client's context only. */
+/** Resolves a {@link Start} to offsets by asking the partition leaders. It runs only on the client's context. */
 final class OffsetLookup {
 
     static final byte READ_COMMITTED = 1;
@@ -31,7 +31,7 @@ final class OffsetLookup {
         return settled(partitions, start).compose(settled -> findAll(partitions, settled));
     }
 
-    /** Where a group is, if that is the start. */
+    /** Replaces a start that refers to a group by that group's committed offsets. */
     Future<Start> settled(Collection<TopicPartition> partitions, Start start) {
         String group = start.group();
         return group == null || partitions.isEmpty()
@@ -55,7 +55,7 @@ final class OffsetLookup {
         return brokers.patiently(() -> findNow(partition, start));
     }
 
-    /** In one attempt. */
+    /** Like {@link #find(TopicPartition, Start)}, without retries. */
     Future<Long> findNow(TopicPartition partition, Start start) {
         Long chosen = start.offsets().get(partition);
         if (chosen != null) {

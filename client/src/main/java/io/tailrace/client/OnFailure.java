@@ -93,7 +93,9 @@ public final class OnFailure {
         return cappedRetry(times, pause, maxPause);
     }
 
-    /** Repeats the work until it succeeds, as is right while a database is down. The pause doubles up to the maximum. */
+    /**
+     * Repeats the work until it succeeds, for example while a database is down. The pause doubles up to the maximum.
+     */
     public static OnFailure retryForever(Duration pause, Duration maxPause) {
         return cappedRetry(Long.MAX_VALUE, pause, maxPause);
     }

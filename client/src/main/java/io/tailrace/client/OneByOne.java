@@ -12,14 +12,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The items of portions one by one: as many as are asked for, and the next portion when one is through. Each is taken from its iterator when it is handed out, which may make it then, in a single step, as steps cost
- * something for each record.
+ * Flattens a stream of iterators, and requests the next iterator when the current one is exhausted. It calls {@code
+ * next} only on demand, so an iterator can create its items lazily. One operator does all this, because each operator
+ * adds cost to every record.
  */
 final class OneByOne<T> extends AbstractMulti<T> {
 
     private final Multi<Iterator<@Nullable T>> portions;
 
-    /** @param portions with null for what is to be left out */
+    /** @param portions the iterators; their null items are dropped */
     OneByOne(Multi<Iterator<@Nullable T>> portions) {
         this.portions = portions;
     }
@@ -29,7 +30,7 @@ final class OneByOne<T> extends AbstractMulti<T> {
         portions.subscribe().withSubscriber(new Handing<>(subscriber));
     }
 
-    /** If another thread is already emitting items, a thread with new ones leaves the work to it. */
+    /** Serializes emissions: a thread that finds another thread emitting leaves its work to that thread. */
     private static final class Handing<T> implements MultiSubscriber<Iterator<@Nullable T>>, Subscription {
 
         private final MultiSubscriber<? super T> subscriber;
@@ -38,16 +39,16 @@ final class OneByOne<T> extends AbstractMulti<T> {
 
         private volatile @Nullable Subscription portions;
 
-        /** What is being handed out; null if the next one is awaited. */
+        /** The current iterator; null while waiting for the next one. */
         private volatile @Nullable Iterator<@Nullable T> portion;
 
-        /** No portion comes any more. */
+        /** True once the upstream has completed or failed. */
         private volatile boolean isThrough;
 
         private volatile boolean isOver;
         private volatile @Nullable Throwable failure;
 
-        /** Of the thread that hands out. */
+        /** True while an iterator is requested. Only the emitting thread uses it. */
         private boolean isAsked;
 
         Handing(MultiSubscriber<? super T> subscriber) {
@@ -110,7 +111,7 @@ final class OneByOne<T> extends AbstractMulti<T> {
         }
 
         private void goOn() {
-            boolean isLast = isThrough; // before the portion, which comes first
+            boolean isLast = isThrough; // read before the portion, because the last portion is set before this flag
             Iterator<@Nullable T> items = portion;
             if (items != null && handOut(items)) {
                 portion = null;
@@ -129,7 +130,7 @@ final class OneByOne<T> extends AbstractMulti<T> {
             }
         }
 
-        /** @return whether the portion is through */
+        /** Emits items up to the demand. Returns true if the iterator is exhausted. */
         private boolean handOut(Iterator<@Nullable T> items) {
             long limit = wanted.get();
             long given = 0;

@@ -11,7 +11,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * What can be done in a transaction of {@link Producer#inTransaction}. Safe from any thread, until the transaction ends.
+ * Sends records and acknowledges deliveries in a transaction of {@link Producer#inTransaction}. Thread-safe, and valid
+ * until the transaction ends.
  *
  * <pre>{@code
  * producer.inTransaction(tx -> tx.send(new ProducerRecord<>("bills", bill(order.record())))
@@ -36,7 +37,7 @@ public final class OpenTransaction<K, V> {
         this.encoder = encoder;
     }
 
-    /** Returns a transaction that writes directly to the turn. */
+    /** Returns a view whose writes go directly to the open transaction. */
     static <K, V> OpenTransaction<K, V> of(Bridge bridge, Turn turn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
         Target direct = new Target() {
             @Override
@@ -53,15 +54,16 @@ public final class OpenTransaction<K, V> {
     }
 
     /**
-     * Sends for each subscriber, as {@link Producer#send} does. Readers get the record when the transaction is committed. If it cannot be written the transaction is aborted, whatever becomes of this failure.
+     * Sends the record on each subscription, like {@link Producer#send}. Consumers see it when the transaction commits.
+     * If the write fails, the transaction is aborted, even if the application recovers from the failure.
      */
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
         return Uni.createFrom().deferred(() -> target.write(encoder.apply(record)));
     }
 
     /**
-     * The record has been dealt with, if the transaction is committed; else it is still to be acknowledged, or comes again. Records of a partition are acknowledged in their order, several of them in one transaction if
-     * you like.
+     * Acknowledges the record if the transaction commits. After an abort it stays unacknowledged. Acknowledge the
+     * records of a partition in order; one transaction may hold any number of them.
      */
     public void acknowledge(Delivery<?, ?> delivery) {
         target.addOffsets(offsets -> offsets.add(
@@ -72,10 +74,11 @@ public final class OpenTransaction<K, V> {
     }
 
     /**
-     * Commits offsets for a group as part of the transaction, for records that another client has read. For a {@link Delivery} there is {@link #acknowledge}.
+     * Commits a group's offsets as part of the transaction, for records that another client has read. For a {@link
+     * Delivery}, use {@link #acknowledge}.
      *
-     * @param offsets of the next record of each partition
-     * @param group as {@code consumer.groupMetadata()} of Kafka's own client or {@link Steering#group} returns it
+     * @param offsets the offset of the next record to read in each partition
+     * @param group the result of {@code groupMetadata()} of Kafka's consumer, or of {@link Steering#group}
      */
     public void sendOffsets(Map<TopicPartition, Long> offsets, ConsumerGroupMetadata group) {
         Map<TopicPartition, Long> copy = Map.copyOf(offsets);

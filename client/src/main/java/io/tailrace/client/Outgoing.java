@@ -5,23 +5,23 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** A record on its way to a broker. Arrays are not copied. */
+/** A serialized record that waits to be written. Its arrays are not copied. */
 final class Outgoing {
 
-    /** Learns once what became of a record, on the client's context. */
+    /** Receives the outcome of a record, once and on the client's context. */
     interface Receipt {
 
         void written(RecordMetadata where);
 
         void failed(Throwable cause);
 
-        /** Whether the sender wants the record no longer written. From any thread. */
+        /** Returns true if the sender has cancelled the send. Thread-safe. */
         default boolean isCancelled() {
             return false;
         }
     }
 
-    /** Lengths, flags, timestamp: an upper bound for what is not key, value or header. */
+    /** An upper bound for a record's lengths, attributes and timestamp. */
     private static final int OVERHEAD_BYTES = 40;
 
     final String topic;
@@ -32,7 +32,7 @@ final class Outgoing {
     final Header[] headers;
     final int sizeBytes;
 
-    /** Receives the outcome; null after that. */
+    /** Null once the outcome has been reported. */
     private @Nullable Receipt receipt;
 
     Outgoing(
@@ -64,7 +64,7 @@ final class Outgoing {
         receipt = who;
     }
 
-    /** Takes the receiver of the outcome, once; null after that. */
+    /** Removes and returns the receipt. Later calls return null. */
     @Nullable
     Receipt takeReceipt() {
         Receipt mine = receipt;

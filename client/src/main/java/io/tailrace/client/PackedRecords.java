@@ -33,7 +33,7 @@ final class PackedRecords {
     private final long endOffset;
     private final Iterator<MutableRecordBatch> batches;
 
-    /** Transactions of which records may be among these, and that begin later. */
+    /** The aborted transactions that start after the current batch. */
     private final PriorityQueue<AbortedTransaction> later =
             new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
 
@@ -44,8 +44,8 @@ final class PackedRecords {
     private @Nullable CloseableIterator<Record> records;
 
     /**
-     * @param offset that was asked for; the first batch may begin before
-     * @param endOffset of the first record that is not wanted
+     * @param offset the fetch offset; the first batch may start before it
+     * @param endOffset the exclusive end of the offsets to read
      */
     PackedRecords(
             TopicPartition partition,
@@ -60,16 +60,16 @@ final class PackedRecords {
         later.addAll(aborted);
     }
 
-    /** Where to go on when all is read; greater than that of the last record and one where markers or aborted records come after it. */
+    /** Returns the offset after the consumed records, markers and aborted batches. */
     long nextOffset() {
         return nextOffset;
     }
 
     /**
-     * Adds the next records: until they have that many bytes, or there are no more.
+     * Decompresses records until they have this many bytes, or there are no more.
      *
-     * @return how many bytes were added
-     * @throws CorruptRecordException if the next batch is damaged; {@link #skip} goes past it
+     * @return the number of bytes added
+     * @throws CorruptRecordException if the next batch is corrupt; {@link #skip} continues after it
      */
     int unpack(int bytes, List<RawRecords> into) {
         int added = 0;
@@ -100,13 +100,13 @@ final class PackedRecords {
         }
     }
 
-    /** How many records of this batch there is room for, if all are like the first. */
+    /** Estimates how many records of this batch fit, from the size of the first one. */
     private int likely(int bytes, Record first) {
         Integer all = batch == null ? null : batch.countOrNull();
         return Math.min(all == null ? 1 : all, Math.min(bytes, LIKELY_BYTES) / first.sizeInBytes() + 1);
     }
 
-    /** @throws CorruptRecordException if there is something that is no batch */
+    /** @throws CorruptRecordException if the remaining bytes are not a batch */
     boolean hasMore() {
         try {
             return nextOffset < endOffset && (records != null || batches.hasNext());
@@ -154,9 +154,9 @@ final class PackedRecords {
     }
 
     /**
-     * Goes past the damaged batch, to the next one that is there. Only if it is the last one its own word is taken for where it ends.
+     * Skips the corrupt batch. Its own end offset is trusted only if no other batch follows.
      *
-     * @return false if there is no telling where to go on
+     * @return false if the offset at which to continue is unknown
      */
     boolean skip() {
         close();
@@ -170,7 +170,7 @@ final class PackedRecords {
         return isFurther;
     }
 
-    /** Gives back what unpacking needs. */
+    /** Releases the decompressor. */
     void close() {
         if (records != null) {
             records.close();

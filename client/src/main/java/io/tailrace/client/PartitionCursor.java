@@ -3,27 +3,26 @@ package io.tailrace.client;
 
 import org.apache.kafka.common.TopicPartition;
 
-/** Where a stream is in one partition. */
+/** The position and fetch state of a stream in one partition. */
 final class PartitionCursor {
 
     final TopicPartition partition;
 
-    /** Of the first record that is not wanted. */
+    /** The exclusive end of the offsets to read. */
     final long endOffset;
 
-    /** Of the record to read next. */
+    /** The offset of the next record to read. */
     long offset;
 
-    /** Asked for, or what came has not been taken yet. */
+    /** True while a fetch is in flight, or its records are buffered. */
     boolean isBusy;
 
-    /** Nothing of it is wanted for a while. */
     boolean isPaused;
 
-    /** The stream does not have the partition any more. */
+    /** True once the partition was removed from the stream, or has reached its end offset. */
     boolean isOver;
 
-    /** When the broker that was asked first knew of no such partition; 0 if it does. */
+    /** The time since which the metadata has lacked this partition; 0 if it is present. */
     long missingSinceMs;
 
     PartitionCursor(TopicPartition partition, long offset, long endOffset) {

@@ -18,9 +18,9 @@ final class PartitionQueue {
     record Identity(long producerId, short epoch) {}
 
     /**
-     * Records that are written together, or not at all.
+     * Records that are written atomically.
      *
-     * @param deadlineMs until when it is tried
+     * @param deadlineMs the time after which the batch is no longer retried
      */
     record Batch(Identity identity, int baseSequence, long deadlineMs, List<Outgoing> records) {}
 
@@ -33,7 +33,7 @@ final class PartitionQueue {
     private List<Outgoing> cancelled = new ArrayList<>();
     private boolean isOnItsWay;
 
-    /** Whether a broker may have the batch. */
+    /** True if a broker may have received the batch. */
     private boolean isSent;
 
     private boolean isIdentified;
@@ -51,7 +51,7 @@ final class PartitionQueue {
         waiting.add(record);
     }
 
-    /** Whether there is something that may go out once this writer has an identity. */
+    /** Returns true if records are waiting and there is no current batch. */
     boolean isIdle() {
         return sending == null && !waiting.isEmpty();
     }
@@ -69,12 +69,12 @@ final class PartitionQueue {
         isIdentified = true;
     }
 
-    /** The next batch waits for {@link #identify}. */
+    /** Makes the next batch wait for {@link #identify}. */
     void identifyAgain() {
         isIdentified = false;
     }
 
-    /** The batch to send now: the one that is to be sent again, else the next one; null if there is none, or if one is on its way. */
+    /** Returns the batch to retry, or else a new batch. Returns null if there is none, or if a batch is in flight. */
     @Nullable
     Batch next(long deadlineMs) {
         if (isOnItsWay) {
@@ -102,7 +102,7 @@ final class PartitionQueue {
         return sending;
     }
 
-    /** Without those that are cancelled. */
+    /** Returns the records that are not cancelled, and keeps the others for {@link #takeCancelled}. */
     private List<Outgoing> wanted(List<Outgoing> records) {
         if (records.stream().noneMatch(Outgoing::isCancelled)) {
             return records;
@@ -112,7 +112,7 @@ final class PartitionQueue {
         return wanted;
     }
 
-    /** Records that were left out since the last call, because their senders cancelled them. */
+    /** Returns the cancelled records that were removed since the previous call. */
     List<Outgoing> takeCancelled() {
         List<Outgoing> all = cancelled;
         if (!all.isEmpty()) {
@@ -121,12 +121,12 @@ final class PartitionQueue {
         return all;
     }
 
-    /** A broker may have the batch from now on. */
+    /** Notes that a broker may have received the batch. */
     void sent() {
         isSent = true;
     }
 
-    /** How many of those that wait fit in a batch: one at least. */
+    /** Returns how many waiting records fit into a batch, which is at least one. */
     private int fitting() {
         int count = 0;
         int bytes = 0;
@@ -140,24 +140,27 @@ final class PartitionQueue {
         return count;
     }
 
-    /** The batch did not get through, and is to be sent again. */
+    /** Makes the current batch available for a retry. */
     void again() {
         isOnItsWay = false;
     }
 
-    /** The batch is in the log. */
+    /** Removes the current batch after the broker has acknowledged it, and advances the sequence. */
     List<Outgoing> written() {
         Batch done = take();
         nextSequence = after(done.baseSequence(), done.records().size());
         return done.records();
     }
 
-    /** The broker has refused the batch for good, and nothing of it is in the log. */
+    /** Removes the current batch after the broker has rejected it permanently. The sequence stays. */
     List<Outgoing> refused() {
         return take().records();
     }
 
-    /** The batch's outcome is unknown, or the broker has lost the sequence. Later records are written with a new identity. */
+    /**
+     * Removes the current batch when its outcome is unknown or the broker has lost the sequence. Later records use a
+     * new identity.
+     */
     List<Outgoing> lost() {
         identity = null;
         isIdentified = false;
@@ -165,9 +168,9 @@ final class PartitionQueue {
     }
 
     /**
-     * The broker finds the batch too large: halves from now on.
+     * Requeues a batch that was too large for the broker, and halves the size of later batches.
      *
-     * @return false if it is of one record only, which stays where it is
+     * @return false if the batch has a single record; it then stays the current batch
      */
     boolean split() {
         if (sending == null || sending.records().size() < 2) {
@@ -181,14 +184,14 @@ final class PartitionQueue {
         return true;
     }
 
-    /** There is no going on: all that waits. */
+    /** Removes and returns all waiting records. */
     List<Outgoing> abandon() {
         List<Outgoing> records = List.copyOf(waiting);
         waiting.clear();
         return records;
     }
 
-    /** Nothing is written any more: all that waits, and what is on its way. */
+    /** Removes and returns all records, including the current batch. */
     List<Outgoing> close() {
         List<Outgoing> records = new ArrayList<>(sending == null ? List.of() : sending.records());
         sending = null;
@@ -206,7 +209,7 @@ final class PartitionQueue {
         return mine;
     }
 
-    /** Sequence numbers begin at 0 again after the greatest. */
+    /** Returns the sequence after these records. It wraps from {@code Integer.MAX_VALUE} to 0. */
     private static int after(int sequence, int records) {
         return (int) ((sequence + (long) records) & Integer.MAX_VALUE);
     }

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
-/** Writes a request, and leaves large parts, such as batches of records, where they are instead of copying them. */
+/** Serializes a request without copying its large buffers, such as record batches. */
 final class Pieces extends ByteBufferAccessor {
 
     private static final int LARGE_BYTES = 1 << 10;
@@ -14,7 +14,7 @@ final class Pieces extends ByteBufferAccessor {
     private final List<ByteBuffer> all = new ArrayList<>();
     private int begin;
 
-    /** @param rest for all that is not large */
+    /** @param rest the buffer for all small fields */
     Pieces(ByteBuffer rest) {
         super(rest);
     }
@@ -37,7 +37,7 @@ final class Pieces extends ByteBufferAccessor {
         }
     }
 
-    /** In the order in which they are to be sent. */
+    /** Returns the buffers of the request, in order. */
     ByteBuffer[] all() {
         cut();
         return all.toArray(new ByteBuffer[0]);

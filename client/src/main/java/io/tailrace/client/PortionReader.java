@@ -34,7 +34,7 @@ final class PortionReader {
         this.arrival = arrival;
     }
 
-    /** Does nothing while a portion is on its way. */
+    /** Requests the next portion, unless a request is already running. */
     void read() {
         if (!isReading) {
             isReading = true;

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the records of a group: many at once, in order where that matters, and each acknowledged when its work is done. Immutable.
- * Nothing happens before {@link #run} is subscribed.
+ * Processes the records of a group in parallel, in order for each partition or key, and acknowledges each record when
+ * its work completes. Immutable. Nothing happens until the result of {@link #run} is subscribed.
  *
  * <pre>{@code
  * consumer.process("workers", "orders", order -> handle(order))
@@ -112,7 +112,7 @@ public final class Processing<K, V> {
         this.runner = runner;
     }
 
-    /** @param way null if the work follows later */
+    /** @param way null if the application passes the work later */
     static <K, V> Processing<K, V> of(
             Membership membership, @Nullable Way<K, V> way, Function<Plan<K, V>, Uni<Void>> runner) {
         return new Processing<>(new Plan<>(membership, way), runner);

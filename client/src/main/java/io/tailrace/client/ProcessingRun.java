@@ -20,20 +20,21 @@ import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member that does what a {@link Processing} says. Reads ahead a little of each partition, so that one with slow work does not stop the others.
+ * Runs a {@link Processing} record by record. It reads ahead in each partition, so that slow work in one partition
+ * stops no other.
  *
- * <p>The member lives on the client's context. Its records are handed over in portions, and all that concerns the work on them happens on the user's context: a hop between threads for each record would cost many
- * times what a record does.
+ * <p>The member runs on the client's context and passes its records in portions to the user's context, where all
+ * scheduling happens. A thread switch for each record would cost many times more than the record itself.
  */
 final class ProcessingRun<K, V> {
 
-    /** Records of a partition that wait here. With more of them it is paused, with half of them it goes on. */
+    /** A partition is paused when this many of its records wait, and resumed at half that number. */
     private static final int MANY = 1_000;
 
-    /** Work that is done at once is begun for so long in one go, and then others on that event loop have their turn. */
+    /** How long work that completes synchronously may occupy the event loop before other tasks run. */
     static final long TURN_NANOS = 1_000_000;
 
-    /** A record to work on, and where to note that it is done. */
+    /** A record, and the ledger that tracks its acknowledgement. */
     private record Item(RawRecord record, AckLedger ledger) {}
 
     private final Context own;
@@ -46,7 +47,7 @@ final class ProcessingRun<K, V> {
     private final Map<TopicPartition, Integer> waiting = new HashMap<>();
     private final Promise<Void> end = Promise.promise();
 
-    /** Whether work is being begun further up the stack. */
+    /** True while {@link #begin()} is on the stack, to prevent recursion. */
     private boolean isBeginning;
 
     ProcessingRun(
@@ -63,7 +64,7 @@ final class ProcessingRun<K, V> {
         this.lanes = new Lanes<>(plan.parallelism());
     }
 
-    /** Completes when the stream does, and fails with the first failure that no rule takes care of. */
+    /** Completes when the stream does, and fails with the first failure that no rule handles. */
     Future<Void> run() {
         read();
         return end.future();
@@ -128,7 +129,7 @@ final class ProcessingRun<K, V> {
         if (!end.future().isComplete() && job.item().ledger().begin()) {
             attempt(job, null);
         } else {
-            lanes.done(job.lane()); // another member has the partition, and begins with this record
+            lanes.done(job.lane()); // the partition's next owner starts with this record
         }
     }
 

@@ -12,11 +12,12 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records. Each is written once and in the order in which it was sent, also if brokers fail meanwhile (KIP-98's sequence numbers, {@code acks=all}).
+ * Writes records. Each record is written once and in the order of its send, even if brokers fail. The producer is
+ * idempotent (KIP-98) and uses {@code acks=all}.
  *
  * <p>Records that are sent in one event-loop task, or while the previous batch is in flight, form one batch.
  *
- * <p>Safe from any thread, if the serializers are: they run on the thread that subscribes.
+ * <p>Thread-safe, if the serializers are. They run on the thread that subscribes.
  */
 public final class Producer<K, V> {
 
@@ -30,10 +31,10 @@ public final class Producer<K, V> {
     private final Transactions transactions;
     private final Transactor transactor;
 
-    /** Makes what brings the transactions of one id to brokers. */
+    /** Creates the {@link Transactor} of a transactional id. */
     interface Transactions {
 
-        /** @param id null for a unique one */
+        /** @param id null to generate a unique id */
         Transactor of(@Nullable String id, Duration longest);
     }
 
@@ -58,12 +59,16 @@ public final class Producer<K, V> {
     }
 
     /**
-     * Sends for each subscriber. The partition is the record's own, else that of its key as Kafka's clients choose it, else any.
+     * Sends the record on each subscription. A record without a partition goes to the partition of its key, chosen as
+     * in Kafka's Java client. A record without a key goes to any partition.
      *
-     * <p>To cancel it, as {@code ifNoItem().after(...)} does, withdraws the record if it has not been sent to a broker. Else it may be written.
+     * <p>Cancelling the subscription, for example with {@code ifNoItem().after(...)}, withdraws a record that has not
+     * been sent to a broker yet. Otherwise the record may still be written.
      *
-     * @return where it was written, once all replicas in sync have it. Fails with {@link org.apache.kafka.clients.producer.BufferExhaustedException} if too much is under way, with {@link
-     *     org.apache.kafka.common.errors.TimeoutException} if brokers did not confirm it in time (it may have been written), else with what the broker said
+     * @return the record's position, once all in-sync replicas have it. Fails with a {@link
+     *     org.apache.kafka.clients.producer.BufferExhaustedException} above {@link ClientOptions#maxPendingBytes}, or
+     *     with the broker's error. After a {@link org.apache.kafka.common.errors.TimeoutException} the record may have
+     *     been written
      */
     public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
         Traces traces = bridge.traces();
@@ -73,10 +78,11 @@ public final class Producer<K, V> {
     }
 
     /**
-     * Sends a whole stream as fast as brokers take it: asks it for more while there is room, so that an endless one is as good as a short one.
+     * Sends a stream of records with back-pressure: it requests more only while the producer's buffer has room. The
+     * stream may be endless.
      *
-     * @return how many records there were, once all replicas in sync have them. Fails with the stream, or with the first record that cannot be written, as {@link #send} does; those before it
-     *     that are under way may be written nevertheless. It also fails if the client closes before the stream has ended
+     * @return the number of records, once all in-sync replicas have them. Fails if the stream fails, if a record fails
+     *     as in {@link #send}, or if the client closes first. Records in flight may still be written
      */
     public Uni<Long> sendAll(Multi<ProducerRecord<K, V>> records) {
         return Uni.createFrom().deferred(() -> {
@@ -92,21 +98,23 @@ public final class Producer<K, V> {
     }
 
     /**
-     * Does some work in a transaction. When it completes, all that was sent in it can be read and all that was acknowledged in it is committed, at once; when it fails or is cancelled, nothing of that.
+     * Runs work in a transaction. When the work completes, its records and acknowledgements are committed atomically.
+     * If it fails or is cancelled, the transaction is aborted.
      *
      * <pre>{@code
      * producer.inTransaction(tx -> tx.send(new ProducerRecord<>("accounts", "alice", "-5"))
      *         .chain(() -> tx.send(new ProducerRecord<>("accounts", "bob", "+5"))))
      * }</pre>
      *
-     * <p>The transactions of a producer run one after the other, and each takes some milliseconds more than a {@code send}: put many records into one, or use several producers. To read from a group, change and write
-     * there is {@link Processing#inTransactions}, which does so.
+     * <p>The transactions of a producer run one after the other, and each takes a few milliseconds more than a {@code
+     * send}. For throughput, put many records into one transaction, or use several producers. {@link
+     * Processing#inTransactions} batches records in this way when it consumes from a group.
      *
-     * @return the result of the work, once the transaction is committed. If the work or the commit fails, the transaction is
-     *     aborted and can be retried: each subscription starts a new one. Two failures are permanent:
-     *     {@link org.apache.kafka.common.errors.ProducerFencedException}, when another producer has started with the same
-     *     transactional id; and {@link org.apache.kafka.clients.consumer.CommitFailedException}, when an acknowledged record now
-     *     belongs to another member or is delivered again
+     * @return the result of the work, once the transaction is committed. If the work or the commit fails, the
+     *     transaction is aborted and can be retried: each subscription starts a new one. Two failures are permanent:
+     *     {@link org.apache.kafka.common.errors.ProducerFencedException}, when another producer has started with the
+     *     same transactional id; and {@link org.apache.kafka.clients.consumer.CommitFailedException}, when an
+     *     acknowledged record now belongs to another member or is delivered again
      */
     public <T> Uni<T> inTransaction(Function<OpenTransaction<K, V>, Uni<T>> work) {
         return inTurn(turn -> work.apply(OpenTransaction.of(bridge, turn, this::encode)));
@@ -120,19 +128,20 @@ public final class Producer<K, V> {
         return new OpenTransaction<>(target, this::encode);
     }
 
-    /** Returns the context of the producer's client, on which a turn is used. */
+    /** Returns the client's context, to which this producer's transactions are confined. */
     Context context() {
         return bridge.own();
     }
 
     /**
-     * The same producer, with a transactional id that survives restarts of the program. Its first transaction fences a former
-     * instance and ends any transaction that was left open, which readers would otherwise wait a minute for. Group members also
-     * wait if that transaction holds their offsets. So a program that reads with {@link Consumer#join} and acknowledges in
-     * transactions should start with an empty transaction. {@link Processing#inTransactions} does so.
+     * Returns a producer with a transactional id that survives restarts of the program. Its first transaction fences
+     * the previous instance and aborts any transaction that was left open. Consumers would otherwise wait a minute for
+     * that transaction, and so would group members whose offsets it holds. So a program that reads with {@link
+     * Consumer#join} and acknowledges in transactions should start with an empty transaction, as {@link
+     * Processing#inTransactions} does.
      *
-     * @param id of one running instance
-     * @param atMost how long a transaction may take before it is aborted; 45 seconds unless said
+     * @param id unique for each running instance of the program
+     * @param atMost the transaction timeout; the default is 45 seconds
      */
     public Producer<K, V> withTransactions(String id, Duration atMost) {
         return new Producer<>(bridge, writer, keys, values, transactions, transactions.of(id, atMost));

@@ -9,7 +9,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Asks until there is an answer: tries again what may pass, but not what is wrong with the question. On the client's context only. */
+/** Sends admin requests, and retries them after retriable errors. It runs only on the client's context. */
 final class Questions {
 
     private final Brokers brokers;
@@ -18,7 +18,7 @@ final class Questions {
         this.brokers = brokers;
     }
 
-    /** @param refusal what the answer says against it; null if nothing */
+    /** @param refusal returns the error in a response, or null */
     <R extends ApiMessage> Future<R> ask(
             Supplier<Future<Connection>> whom,
             ApiMessage request,
@@ -40,7 +40,7 @@ final class Questions {
                 });
     }
 
-    /** The exception for an error code in a broker's response. */
+    /** Returns the exception for an error code, or null if there is no error. */
     static @Nullable Throwable refusal(short code, @Nullable String message) {
         return code == Errors.NONE.code() ? null : Errors.forCode(code).exception(message);
     }

@@ -10,7 +10,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** One of {@link RawRecords} by itself. */
+/** A fetched record that is not deserialized yet. */
 record RawRecord(
         Origin origin,
         long offset,
@@ -19,12 +19,12 @@ record RawRecord(
         @Nullable ByteBuffer key,
         @Nullable ByteBuffer value) {
 
-    /** Its bytes stay in the broker's answer too. */
+    /** Returns a record that shares the bytes of the fetch response. */
     static RawRecord of(Origin origin, Record record) {
         return of(origin, record, record.key(), record.value());
     }
 
-    /** With bytes of its own, for one that may wait for long. */
+    /** Returns a record with a copy of the bytes, so that a long wait does not retain the whole response. */
     static RawRecord copy(Origin origin, Record record) {
         return of(origin, record, copy(record.key()), copy(record.value()));
     }
@@ -54,13 +54,13 @@ record RawRecord(
         return origin.partition().partition();
     }
 
-    /** Each caller may read on in it as it likes. */
+    /** Returns a view of the key with its own position. */
     @Override
     public @Nullable ByteBuffer key() {
         return key == null ? null : key.duplicate();
     }
 
-    /** As {@link #key}. */
+    /** Returns a view of the value with its own position. */
     @Override
     public @Nullable ByteBuffer value() {
         return value == null ? null : value.duplicate();

@@ -7,9 +7,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.Record;
 
-/** Records of one partition that follow each other, as a broker sent them. Their bytes stay in the broker's answer, which is kept as long as they are. */
+/**
+ * Consecutive records of one partition, not deserialized yet. They share the bytes of the fetch response, and so retain
+ * it.
+ */
 record RawRecords(Origin origin, List<Record> all) {
 
-    /** What they have in common. */
+    /** The properties that all these records share. */
     record Origin(TopicPartition partition, TimestampType timestampType, Optional<Integer> leaderEpoch) {}
 }

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reader implements Lifecycle.Part, Steering.Steered {
 
-    /** Unpacked at a time. */
+    /** The number of bytes to decompress at a time. */
     private static final int PORTION_BYTES = 256 << 10;
 
-    /** Those that had their turn come last. */
+    /** Ordered for fairness: a partition moves to the end when it returns records. */
     private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
 
     private final Arrived arrived = new Arrived();
@@ -40,7 +40,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
     private boolean isBounded;
     private boolean ended;
 
-    /** @param skips receives an unreadable batch, and returns whether to skip it */
+    /** @param skips receives the failure of a corrupt batch, and returns true to skip it */
     Reader(Vertx vertx, Brokers brokers, ClientOptions options, Fetcher.Owner owner, Predicate<KafkaException> skips) {
         this.skips = skips;
         this.fetcher = new Fetcher(vertx, brokers, options, owner, cursors, arrived, this::deliver, this::fail);
@@ -52,13 +52,13 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         fetcher.fetch();
     }
 
-    /** All partitions of a topic, those too that it gets later: each from its first record, as none is older than the reading. */
+    /** Reads all partitions of a topic, including those that are added later. */
     void addAll(String topic, Map<TopicPartition, Long> from) {
         fetcher.follow(topic, from.size());
         add(from);
     }
 
-    /** Each up to its end, exclusive; when that is reached everywhere the next portion is empty. */
+    /** Reads each partition up to its exclusive end offset. An empty portion signals that all have reached it. */
     void add(Map<TopicPartition, Long> from, Map<TopicPartition, Long> ends) {
         isBounded = true;
         from.forEach((partition, offset) -> {
@@ -70,7 +70,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         fetcher.fetch();
     }
 
-    /** What has arrived of them is dropped. */
+    /** Stops reading these partitions, and drops their buffered records. */
     void remove(Collection<TopicPartition> partitions) {
         for (TopicPartition partition : partitions) {
             PartitionCursor cursor = cursors.remove(partition);
@@ -87,7 +87,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         return cursor == null ? -1 : cursor.offset;
     }
 
-    /** Delivers nothing of the partition for a while; others go on. */
+    /** Stops delivering one partition until {@link #resume}. */
     void pause(TopicPartition partition) {
         PartitionCursor cursor = cursors.get(partition);
         if (cursor != null) {
@@ -130,15 +130,15 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         }
     }
 
-    // How it ends
+    // Closing
 
-    /** The subscriber has stopped reading. */
+    /** Ends the reader after the subscriber has cancelled. */
     void cancel() {
         asker.leave();
         end();
     }
 
-    /** The stream completes with what has been taken. */
+    /** Completes the stream after the records that it has already returned. */
     @Override
     public Future<Void> finish() {
         isBounded = true;
@@ -153,7 +153,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         return Future.succeededFuture();
     }
 
-    /** Fails if it has an end that it has not reached. */
+    /** Completes an endless stream. A bounded stream fails, because it has not reached its end. */
     @Override
     public Future<Void> stopWithVertx(Throwable cause) {
         return isBounded ? stop(cause) : finish();
@@ -174,7 +174,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         }
     }
 
-    /** Whether the stream is over, with or without a failure. */
+    /** Returns true once the stream has completed, failed or been cancelled. */
     boolean hasEnded() {
         return ended;
     }
@@ -188,9 +188,11 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         }
     }
 
-    // What is taken
+    // Delivery
 
-    /** The next records of any partition, as soon as there are some; to be called again only after that. */
+    /**
+     * Returns the next records of any partitions, as soon as there are some. The previous result must have completed.
+     */
     Future<List<RawRecords>> next() {
         List<RawRecords> records = take();
         if (!records.isEmpty()) {
@@ -232,7 +234,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         return records;
     }
 
-    /** Those before it are delivered; then the stream fails. */
+    /** Fails the stream after the records before the corrupt batch have been delivered. */
     private void failAfter(List<RawRecords> records, Throwable cause) {
         if (records.isEmpty()) {
             fail(cause);

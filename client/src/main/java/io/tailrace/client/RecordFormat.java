@@ -15,15 +15,15 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes and deserializes keys or values. These two formats are the most common; any of Kafka's serializers and deserializers
- * works too.
+ * Serializes and deserializes keys or values as text or JSON. For other formats, use any of Kafka's serializers and
+ * deserializers.
  *
  * <pre>{@code
  * Consumer<String, Order> orders = client.consumer(strings(), json(Order.class));
  * Producer<String, Bill> bills = client.producer(strings(), json(Bill.class));
  * }</pre>
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
 
@@ -35,16 +35,17 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
         this.reader = reader;
     }
 
-    /** Text in UTF-8. */
+    /** Returns the format for UTF-8 text. */
     public static RecordFormat<String> strings() {
         return new RecordFormat<>(text -> text.getBytes(UTF_8), bytes -> new String(bytes, UTF_8));
     }
 
     /**
-     * JSON as Vert.x reads and writes it.
+     * Returns the format for JSON, which uses the codec of Vert.x.
      *
-     * @param type {@link JsonObject}, {@link JsonArray} or what they may hold; with {@code com.fasterxml.jackson.core:jackson-databind}, any class that it knows how to fill, such as a record
-     * @throws IllegalArgumentException if there is no {@code jackson-databind}, and Vert.x cannot do without
+     * @param type {@link JsonObject}, {@link JsonArray} or a type of their values. With {@code
+     *     com.fasterxml.jackson.core:jackson-databind}, also any class that Jackson can map, such as a record
+     * @throws IllegalArgumentException if the type needs {@code jackson-databind} and the class path lacks it
      */
     public static <T> RecordFormat<T> json(Class<T> type) {
         boolean isPlain = type.getName().startsWith("java.") || type.getName().startsWith("io.vertx.core.");
@@ -75,11 +76,11 @@ public final class RecordFormat<T> implements Serializer<T>, Deserializer<T> {
 
     @Override
     public void configure(Map<String, ?> settings, boolean isKey) {
-        // there are none
+        // there are no settings
     }
 
     @Override
     public void close() {
-        // nothing is open
+        // there are no resources
     }
 }

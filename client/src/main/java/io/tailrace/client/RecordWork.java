@@ -101,7 +101,10 @@ record RecordWork<K, V>(
         return written.invoke(() -> failures.report(step, record, failure));
     }
 
-    /** The names of the headers are those that SmallRye's connector uses, so that tools for its dead letters work. */
+    /**
+     * Builds a dead letter. Its headers have the names that SmallRye's connector uses, so that the same tools can read
+     * them.
+     */
     static Outgoing letter(String topic, RawRecord record, Throwable failure) {
         List<Header> headers = new ArrayList<>(List.of(record.headers().toArray()));
         headers.add(

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Commits what a program has acknowledged: about each second, and at once on request. One commit follows the other. On the client's context only. */
+/**
+ * Commits acknowledged records once a second and on request, with one commit in flight at a time. It runs only on the
+ * client's context.
+ */
 final class RegularCommits {
 
     private static final Logger log = LoggerFactory.getLogger(RegularCommits.class);
@@ -29,13 +32,13 @@ final class RegularCommits {
     private long timer = -1;
     private boolean isCommitting;
 
-    /** The log has one line for each reason, and not one a second. */
+    /** The last logged error, so that a repeated error is not logged every second. */
     private String lastRefusal = "";
 
-    /** For requests that come while a commit is under way, which may not have their records. */
+    /** The follow-up commit for callers that arrive during a commit, which may lack their records. */
     private @Nullable Promise<Void> next;
 
-    /** @param ledgers of the partitions that the member has */
+    /** @param ledgers supplies the ledgers of the owned partitions */
     RegularCommits(
             Vertx vertx,
             String group,
@@ -78,7 +81,7 @@ final class RegularCommits {
         });
     }
 
-    /** All that is acknowledged by now. */
+    /** Commits all records that are acknowledged at the time of the call. */
     Future<Void> commitNow() {
         if (isCommitting) {
             Promise<Void> later = next == null ? Promise.promise() : next;
@@ -96,7 +99,10 @@ final class RegularCommits {
         });
     }
 
-    /** The client may have closed since the stream ended: the outcome is the same as before that. */
+    /**
+     * Translates the failure of a commit for a lost partition. The result then does not depend on whether the client
+     * has closed since.
+     */
     static Future<Void> late(Throwable failure, TopicPartition partition, AckLedger ledger, long end) {
         if (!ledger.isLost() || failure instanceof CommitFailedException) {
             return Future.failedFuture(failure);

@@ -34,10 +34,10 @@ final class SaslLogin {
     private final Login login;
     private final Supplier<Future<String>> token;
 
-    /** How long the broker lets this login count; 0 for as long as the connection. */
+    /** The session lifetime that the broker has granted, or 0 for no limit. */
     private long lifetimeMs;
 
-    /** @param token for the mechanism OAUTHBEARER */
+    /** @param token supplies the token for OAUTHBEARER */
     SaslLogin(Vertx vertx, Connection connection, Login login, Supplier<Future<String>> token) {
         this.vertx = vertx;
         this.token = token;
@@ -46,9 +46,9 @@ final class SaslLogin {
     }
 
     /**
-     * Fails with what the broker has against it.
+     * Logs in, or fails with the broker's error.
      *
-     * @return for how many milliseconds it counts; 0 if there is no end to it
+     * @return the session lifetime in milliseconds, or 0 for no limit
      */
     Future<Long> run() {
         if (!login.mechanism().equals(PLAIN)
@@ -75,7 +75,9 @@ final class SaslLogin {
                 .map(known -> lifetimeMs);
     }
 
-    /** RFC 7628. A broker that refuses may say why first, and wants an answer to that. */
+    /**
+     * Sends a token (RFC 7628). A broker that rejects it may first send the reason, which the client must acknowledge.
+     */
     private Future<Void> bearer(String mine) {
         return show(("n,,\1auth=Bearer " + mine + "\1\1").getBytes(UTF_8))
                 .compose(answer -> answer.length == 0
@@ -100,7 +102,7 @@ final class SaslLogin {
         return step(client, new byte[0]);
     }
 
-    /** What the password becomes takes milliseconds of CPU: not on the event loop. */
+    /** Runs one SCRAM step on a worker thread, because hashing the password takes milliseconds. */
     private Future<Void> step(SaslClient client, byte[] challenge) {
         return vertx.executeBlocking(() -> client.evaluateChallenge(challenge), false)
                 .compose(token -> client.isComplete()
@@ -115,7 +117,7 @@ final class SaslLogin {
             } else if (callback instanceof PasswordCallback it) {
                 it.setPassword(login.password().toCharArray());
             }
-            // Else extensions, for tokens that others gave out.
+            // Other callbacks are for extensions, which only delegation tokens need.
         }
     }
 

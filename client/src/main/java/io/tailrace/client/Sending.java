@@ -18,7 +18,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes records from any thread to the client's context, and what became of them back to where they were sent: all that there is at a time in one turn, as a turn for each would cost more than the record.
+ * Passes records from any thread to the client's context, and their outcomes back to the senders' contexts. Each task
+ * moves all queued items, because a task for each record would cost more than the record.
  */
 final class Sending<K, V> {
 
@@ -28,10 +29,10 @@ final class Sending<K, V> {
     private final Queue<Outgoing> arrived = Queues.createMpscQueue();
     private final AtomicBoolean isTaking = new AtomicBoolean();
 
-    /** Of which it is known what became of them, and their subscribers do not know yet. On the client's context only. */
+    /** The finished sends whose subscribers have not been notified yet. Confined to the client's context. */
     private List<Sent> over = new ArrayList<>();
 
-    /** @param encoder called for each subscriber, on its thread, as a serializer may take its time */
+    /** @param encoder called on each subscriber's thread, because a serializer may be slow */
     Sending(Bridge bridge, Writer writer, Function<ProducerRecord<K, V>, Outgoing> encoder) {
         this.bridge = bridge;
         this.writer = writer;
@@ -70,7 +71,7 @@ final class Sending<K, V> {
 
     private void report() {
         List<Sent> all = over;
-        over = new ArrayList<>(all.size()); // most likely there are as many next time
+        over = new ArrayList<>(all.size()); // the next round probably has a similar size
         for (int i = 0; i < all.size(); ) {
             Context caller = all.get(i).caller;
             int first = i;
@@ -86,7 +87,7 @@ final class Sending<K, V> {
 
         private final Context caller;
 
-        /** Null once it has cancelled. A record that may have reached a broker is still written. */
+        /** Null after cancellation. A record that may have reached a broker is still written. */
         private volatile @Nullable UniSubscriber<? super RecordMetadata> subscriber;
 
         private @Nullable RecordMetadata where;

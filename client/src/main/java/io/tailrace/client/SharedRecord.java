@@ -6,11 +6,12 @@ import io.vertx.core.Promise;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * A record that a share group has locked for this member. Others get it if nothing is said of it in time, or if the member ends.
+ * A record that this member has acquired from a share group. The group delivers it again if its lock expires or this
+ * member leaves.
  *
- * <p>Each method acts at once, even without a subscription to its result. The result completes when the broker has saved the
- * outcome, and fails if this member no longer held the record. Safe from any thread. The first outcome counts; {@link #renew} may
- * be called repeatedly before it.
+ * <p>Each method acts at once, even without a subscription to its result. The result completes when the broker has
+ * stored the acknowledgement, and fails if this member no longer holds the record. Only the first accept, release or
+ * reject counts; {@link #renew} may be called any number of times before it. Thread-safe.
  */
 public final class SharedRecord<K, V> {
 
@@ -30,27 +31,29 @@ public final class SharedRecord<K, V> {
         return record;
     }
 
-    /** How often the record has been delivered; 1 for the first time. */
+    /** Returns the delivery count, which is 1 for the first delivery. */
     public int deliveries() {
         return deliveries;
     }
 
-    /** It has been dealt with. */
+    /** Marks the record as processed. */
     public Uni<Void> accept() {
         return say(SharingSession.ACCEPT);
     }
 
-    /** Has the record delivered again, to this member or another. */
+    /** Releases the record, so that the group delivers it again to any member. */
     public Uni<Void> release() {
         return say(SharingSession.RELEASE);
     }
 
-    /** The record is not delivered again. It goes to the dead letters if the group has some. */
+    /**
+     * Rejects the record, so that it is not delivered again. It goes to the group's dead letter topic, if there is one.
+     */
     public Uni<Void> reject() {
         return say(SharingSession.REJECT);
     }
 
-    /** This member needs it for as long again. Needs a broker from Kafka 4.3 on. */
+    /** Restarts the record's lock timeout. Requires Tailrace, or Kafka 4.3 or newer. */
     public Uni<Void> renew() {
         return say(SharingSession.RENEW);
     }

@@ -144,7 +144,7 @@ final class SharingMember implements Lifecycle.Part {
 
     // Brokers
 
-    /** Each leader is asked for the partitions that it leads. */
+    /** Assigns each partition to the session with its leader. */
     private void spread() {
         if (isSpread || left != null) {
             return;
@@ -184,7 +184,7 @@ final class SharingMember implements Lifecycle.Part {
         vertx.setTimer(ms, due -> spread());
     }
 
-    /** Others lead these partitions now. */
+    /** Looks up the leaders of these partitions again. */
     void moved(Collection<TopicPartition> partitions) {
         partitions.forEach(partition -> brokers.forget(partition.topic()));
         spreadIn(PAUSE_MS);
@@ -203,18 +203,18 @@ final class SharingMember implements Lifecycle.Part {
 
     // Records
 
-    /** Whether the subscriber waits for records; none are locked without demand. */
+    /** Returns true if the subscriber waits for records. No records are acquired without demand. */
     boolean wantsRecords() {
         return asker.isWaiting() && !isEnding;
     }
 
     void arrived(List<SharingSession.Held> records) {
         if (!asker.answer(records)) {
-            arrived.add(records); // another broker was quicker
+            arrived.add(records); // another broker has already satisfied the demand
         }
     }
 
-    /** The next records, as soon as there are some; none when the client closes. */
+    /** Returns the next records as soon as there are some, or an empty list when the client closes. */
     Future<List<SharingSession.Held>> next() {
         if (failure != null) {
             return Future.failedFuture(failure);
@@ -237,9 +237,9 @@ final class SharingMember implements Lifecycle.Part {
         }
     }
 
-    // How it ends
+    // Leaving
 
-    /** Waits for what the user is working on, and then leaves the group. */
+    /** Waits for the records that the application is processing, and then leaves the group. */
     @Override
     public Future<Void> finish() {
         isEnding = true;
@@ -269,7 +269,7 @@ final class SharingMember implements Lifecycle.Part {
         return leave();
     }
 
-    /** Others get what is open at once. */
+    /** Closes the sessions, which releases all unacknowledged records, and leaves the group. */
     Future<Void> leave() {
         if (left == null) {
             vertx.cancelTimer(timer);

@@ -31,7 +31,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * What one broker hands out to a member of a share group, and what the member says of it. One request at a time, as the broker counts them. On the client's context only.
+ * The share session of a member with one broker: it fetches records and sends their acknowledgements. Only one request
+ * is in flight, because each carries the next session epoch. It runs only on the client's context.
  */
 final class SharingSession {
 
@@ -46,7 +47,7 @@ final class SharingSession {
     private static final byte RECORD_LIMIT = 1;
     private static final int WAIT_MS = 500;
 
-    /** While the user has records, as what is said of them waits for the answer. */
+    /** The fetch wait while the application holds records, because their acknowledgements queue behind the fetch. */
     private static final int SHORT_WAIT_MS = 50;
 
     private static final int MOST_RECORDS = 100;
@@ -106,7 +107,7 @@ final class SharingSession {
     private Map<TopicPartition, Uuid> wanted = Map.of();
     private List<Said> said = new ArrayList<>();
 
-    /** How many connections were lost: the locks of each went with it. */
+    /** The number of lost connections. A record's lock ends with the connection on which it was acquired. */
     private int connections;
 
     private int epoch;
@@ -122,7 +123,7 @@ final class SharingSession {
         this.node = node;
     }
 
-    /** How many records the user has and has said nothing of. */
+    /** Returns the number of records that the application has not accepted, released or rejected. */
     int open() {
         return open;
     }
@@ -132,7 +133,7 @@ final class SharingSession {
         turnSoon();
     }
 
-    /** What is said in a row goes out together. */
+    /** Schedules the next request in a later task, so that consecutive acknowledgements share it. */
     void turnSoon() {
         if (!isScheduled && !isClosed) {
             isScheduled = true;
@@ -154,7 +155,7 @@ final class SharingSession {
         }
     }
 
-    // What the member says
+    // Acknowledgements
 
     private Future<Void> acknowledge(int withEpoch) {
         List<Said> now = said;
@@ -243,7 +244,7 @@ final class SharingSession {
                         .orElse(Errors.NONE);
     }
 
-    // What it gets
+    // Fetching
 
     private void fetch() {
         Set<TopicPartition> forgotten = new HashSet<>(inSession.keySet());
@@ -323,7 +324,10 @@ final class SharingSession {
         }
     }
 
-    /** The answer has whole batches, of which only these records are the member's. Where there is none, it says so. */
+    /**
+     * Extracts the acquired records from the response's whole batches. An acquired offset without a record is
+     * acknowledged as a gap.
+     */
     private void unpack(
             TopicPartition partition, Uuid topic, MemoryRecords bytes, List<AcquiredRecords> acquired, List<Held> got) {
         Map<Long, RawRecord> found = new HashMap<>();
@@ -352,9 +356,11 @@ final class SharingSession {
         }
     }
 
-    // How it ends
+    // Closing
 
-    /** The broker has forgotten the session, or cannot be reached: others get what it had locked. */
+    /**
+     * Resets the session after the broker has lost it or the connection has failed. The broker releases its records.
+     */
     private void lose(Throwable why) {
         connections++;
         epoch = 0;
@@ -363,14 +369,14 @@ final class SharingSession {
         List<Said> left = said;
         said = new ArrayList<>();
         left.forEach(each -> each.confirmed().fail(why));
-        // A new connection, so that the locks of the old one are free at once.
+        // Closing the connection makes the broker release the locks at once.
         brokers.release(use);
         if (!isClosed) {
             member.lost(this, why);
         }
     }
 
-    /** Says what is left to say; then the broker gives what is still open to others. */
+    /** Sends the remaining acknowledgements and closes the session. The broker releases all other records. */
     Future<Void> close() {
         if (isClosed) {
             return Future.succeededFuture();

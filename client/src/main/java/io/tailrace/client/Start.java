@@ -8,15 +8,16 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where in a partition reading begins.
+ * The position at which a stream starts to read a partition.
  *
  * <pre>{@code
  * consumer.read("orders", Start.ago(Duration.ofHours(1)))
  * }</pre>
  *
- * @param timestamp as in Kafka's ListOffsets: milliseconds since the epoch, or a negative number with a meaning of its own
- * @param offsets that count more than the timestamp
- * @param group of which the commits count more than the timestamp; null for none
+ * @param timestamp as in Kafka's ListOffsets request: milliseconds since the epoch, -1 for the end, or -2 for the
+ *     earliest record
+ * @param offsets explicit offsets, which take precedence over the timestamp
+ * @param group a group whose committed offsets take precedence over the timestamp; may be null
  */
 public record Start(long timestamp, Map<TopicPartition, Long> offsets, @Nullable String group) {
 
@@ -27,37 +28,40 @@ public record Start(long timestamp, Map<TopicPartition, Long> offsets, @Nullable
         offsets = Map.copyOf(offsets);
     }
 
-    /** By timestamp. */
+    /** Creates a start from a timestamp alone. */
     public Start(long timestamp) {
         this(timestamp, Map.of(), null);
     }
 
-    /** The first record that is still there. */
+    /** Starts at the earliest record that the partition retains. */
     public static Start earliest() {
         return new Start(EARLIEST);
     }
 
-    /** What is written from now on. */
+    /** Starts at the end of the partition, so that only new records are read. */
     public static Start latest() {
         return new Start(LATEST);
     }
 
-    /** The first record of that time or later; what is written from now on if there is none. */
+    /** Starts at the first record whose timestamp is this time or later, or at the end if there is none. */
     public static Start at(Instant time) {
         return new Start(Math.max(0, time.toEpochMilli()));
     }
 
-    /** As {@link #at(Instant)}, with a time that long before now. */
+    /** Like {@link #at(Instant)}, for the current time minus this duration. */
     public static Start ago(Duration time) {
         return at(Instant.now().minus(time));
     }
 
-    /** These offsets; the first record in partitions that are not among them. */
+    /** Starts at these offsets. Other partitions start at their earliest record. */
     public static Start at(Map<TopicPartition, Long> offsets) {
         return new Start(EARLIEST, offsets, null);
     }
 
-    /** Where a group has committed; the first record in partitions in which it has not. To read so changes nothing for the group. */
+    /**
+     * Starts at a group's committed offsets. Other partitions start at their earliest record. The group's offsets do
+     * not change.
+     */
     public static Start committedBy(String group) {
         return new Start(EARLIEST, Map.of(), group);
     }

@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls one stream while it is open. Pass it to the stream, and keep a reference. Safe from any thread.
+ * Seeks, pauses and resumes one open stream. Pass it to the stream and keep a reference. Thread-safe.
  *
  * <pre>{@code
  * Steering wheel = new Steering();
@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
  * wheel.seek(new TopicPartition("orders", 0), Start.ago(Duration.ofMinutes(5))).subscribe().with(done -> {});
  * }</pre>
  *
- * <p>All methods fail with an {@link IllegalStateException} if no stream is open, or it does not have the partition.
+ * <p>All methods fail with an {@link IllegalStateException} if no stream is open, or if the stream does not read the
+ * partition.
  */
 public final class Steering {
 
-    /** What a stream lets others do, on the client's context. */
+    /** The operations of a stream. They run on the client's context. */
     interface Steered {
 
         Set<TopicPartition> partitions();
@@ -35,7 +36,7 @@ public final class Steering {
 
         void seek(TopicPartition partition, long offset);
 
-        /** By what the coordinator knows the stream. */
+        /** Returns the stream's member id and epoch. */
         default ConsumerGroupMetadata group() {
             throw new IllegalStateException("the stream has no group");
         }
@@ -45,22 +46,26 @@ public final class Steering {
 
     private volatile @Nullable Open open;
 
-    /** Partitions of which some records are still to be handed out that are not wanted any more. */
+    /** The partitions whose buffered records a seek has made obsolete. */
     private final Set<TopicPartition> stale = ConcurrentHashMap.newKeySet();
 
-    /** Partitions that the stream has now. In a group they come and go. */
+    /** Returns the stream's current partitions. In a group, they change with each rebalance. */
     public Uni<Set<TopicPartition>> partitions() {
         return go(it -> Future.succeededFuture(it.stream().partitions()));
     }
 
     /**
-     * By what brokers know the stream in its group now, for {@link OpenTransaction#sendOffsets} and the producer of Kafka's own client. It changes when partitions move.
+     * Returns the stream's group metadata, for {@link OpenTransaction#sendOffsets} or Kafka's producer. It changes with
+     * each rebalance.
      */
     public Uni<ConsumerGroupMetadata> group() {
         return go(it -> Future.succeededFuture(it.stream().group()));
     }
 
-    /** Fetches nothing more of the partition, and others go on. What is here already, some hundred KB at most, is still delivered. */
+    /**
+     * Stops fetching the partition; other partitions continue. Records that are already decompressed, at most a few
+     * hundred KB, are still delivered.
+     */
     public Uni<Void> pause(TopicPartition partition) {
         return at(partition, it -> {
             it.stream().hold(partition, this);
@@ -68,7 +73,7 @@ public final class Steering {
         });
     }
 
-    /** Goes on where it was paused. */
+    /** Resumes a paused partition at its position. */
     public Uni<Void> resume(TopicPartition partition) {
         return at(partition, it -> {
             it.stream().release(partition, this);
@@ -76,7 +81,9 @@ public final class Steering {
         });
     }
 
-    /** Goes on from there. In a group, what was delivered of the partition before cannot be acknowledged any more. */
+    /**
+     * Continues the partition at another position. In a group, its earlier deliveries can no longer be acknowledged.
+     */
     public Uni<Void> seek(TopicPartition partition, Start start) {
         return at(partition, it -> it.offsets().find(partition, start).map(offset -> {
             stale.add(partition);
@@ -85,7 +92,7 @@ public final class Steering {
         }));
     }
 
-    /** As {@link #seek(TopicPartition, Start)}, to an offset. */
+    /** Like {@link #seek(TopicPartition, Start)}, for an offset. */
     public Uni<Void> seek(TopicPartition partition, long offset) {
         return seek(partition, Start.at(java.util.Map.of(partition, offset)));
     }
@@ -105,7 +112,7 @@ public final class Steering {
         });
     }
 
-    // What streams do with it
+    // Called by streams
 
     void begin(Bridge bridge, OffsetLookup offsets, Steered stream) {
         if (open != null) {
@@ -119,12 +126,12 @@ public final class Steering {
         stale.clear();
     }
 
-    /** The next portion is wanted whole. The one before it has been delivered, or left out. */
+    /** Reads the next portion. No seek has made it stale, and the previous portion has been delivered or dropped. */
     <T> Future<T> fresh(Supplier<Future<T>> next) {
         return next.get().onSuccess(portion -> stale.clear());
     }
 
-    /** Whether a record that was handed out is still wanted. */
+    /** Returns false if a seek has made the partition's buffered records stale. */
     boolean wants(TopicPartition partition) {
         return stale.isEmpty() || !stale.contains(partition);
     }

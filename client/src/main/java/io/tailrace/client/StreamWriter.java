@@ -14,8 +14,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a stream of records as fast as brokers take it. Asks for more while there is room for them; at most {@link #PORTION} are here without. Its state belongs to the client's context; the
- * source may call from any thread.
+ * Writes a stream of records with back-pressure. It requests more while the writer has room, and buffers at most {@link
+ * #PORTION} records itself. Its state is confined to the client's context; the source may signal from any thread.
  */
 final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lifecycle.Part {
 
@@ -30,7 +30,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private Flow.@Nullable Subscription subscription;
 
-    /** Asked of the source and not taken from {@link #arrived} yet. */
+    /** The number of records that are requested and not yet passed to the writer. */
     private int expected;
 
     private long underWay;
@@ -38,7 +38,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
     private boolean isComplete;
     private boolean waitsForRoom;
 
-    /** @param source where the source is asked for more */
+    /** @param source the context on which more records are requested */
     StreamWriter(Context own, Context source, Writer writer, Function<T, Outgoing> encoder) {
         this.own = own;
         this.source = source;
@@ -46,7 +46,10 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
         this.encoder = encoder;
     }
 
-    /** Completes with the number of records when all are written; fails with the first that cannot be, or with the source. */
+    /**
+     * Returns a future of the number of written records. It fails with the first failed record, or when the source
+     * fails.
+     */
     Future<Long> end() {
         return end.future();
     }

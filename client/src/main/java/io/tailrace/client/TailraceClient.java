@@ -23,12 +23,15 @@ import org.jspecify.annotations.Nullable;
  * Uni<RecordMetadata> sent = producer.send(new ProducerRecord<>("greetings", "hello"));
  * }</pre>
  *
- * <p>Nothing happens before a subscription. Safe from any thread. A subscriber on a Vert.x context gets results and items on that
+ * <p>Operations start when their result is subscribed. A subscriber on a Vert.x context gets results and items on that
  * context. Other subscribers get them on an event loop; do not block it, or await a result of this client there.
+ * Thread-safe.
  */
 public final class TailraceClient {
 
-    /** The client aborts transactions that take too long before brokers do so. */
+    /**
+     * Added to the transaction timeout that brokers get, so that the client aborts a slow transaction before they do.
+     */
     private static final Duration SPARE = Duration.ofSeconds(15);
 
     private final Bridge bridge;
@@ -53,12 +56,12 @@ public final class TailraceClient {
                 .onComplete(closed -> done.run())));
     }
 
-    /** Connects when there is something to ask. */
+    /** Creates a client. It connects when it has the first request to send. */
     public static TailraceClient create(Vertx vertx, ClientOptions options) {
         return new TailraceClient(vertx, options);
     }
 
-    /** With batches, sequence numbers and limits of its own. */
+    /** Creates a producer. Each producer has its own batches, sequence numbers and buffer limit. */
     public <K, V> Producer<K, V> producer(Serializer<K> keys, Serializer<V> values) {
         return new Producer<>(bridge, new Writer(vertx, brokers, options, lifecycle), keys, values, this::transactor);
     }
@@ -91,7 +94,8 @@ public final class TailraceClient {
     }
 
     /**
-     * Whether brokers answer, and how far its streams are behind. Completes within seconds whatever is wrong, so that a readiness probe can wait for it.
+     * Checks whether the brokers respond, and reports the lag of this client's streams. It always completes within a
+     * few seconds, so a readiness probe can wait for it.
      */
     public Uni<ClientHealth> health() {
         return bridge.uni(() -> new HealthCheck(vertx, brokers, lifecycle).run());
@@ -120,7 +124,7 @@ public final class TailraceClient {
         return options.clientId();
     }
 
-    /** Looks after topics, groups and offsets. */
+    /** Returns the operations on topics, settings, groups and offsets. */
     public Admin admin() {
         return new Admin(bridge, brokers);
     }
@@ -134,10 +138,11 @@ public final class TailraceClient {
     }
 
     /**
-     * Ends in order: delivers nothing more; waits until what was delivered is acknowledged and what was sent is confirmed; commits, leaves the groups and completes the streams. What is left when the time is over
+     * Closes gracefully. Streams stop delivering, and the client waits for the acknowledgements of delivered and of
+     * sent records. It then commits, leaves the groups and completes the streams. Work that remains after the timeout
      * fails, as with {@link #close()}.
      *
-     * @param atMost in all. A quarter of it, at most five seconds, is kept for members to leave
+     * @param atMost the total timeout. A quarter of it, at most five seconds, is reserved for leaving the groups
      */
     public Uni<Void> close(Duration atMost) {
         return bridge.uni(

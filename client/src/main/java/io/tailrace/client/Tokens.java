@@ -7,10 +7,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.function.Supplier;
 
-/** Where a client gets the tokens with which it logs in (OAUTHBEARER): one for each connection. */
+/** Supplies an OAUTHBEARER token for each new connection. */
 interface Tokens {
 
-    /** On the client's context, where the answer comes too. */
+    /** Returns a token. The call and its result run on the client's context. */
     Future<String> next(VertxInside vertx, Context own);
 
     static Tokens from(Supplier<Uni<String>> supplier) {

@@ -38,7 +38,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.Altera
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 
-/** What brokers are asked about topics, settings and themselves. On the client's context only. */
+/** Sends the admin requests for topics, settings and nodes. It runs only on the client's context. */
 final class TopicRequests {
 
     static final byte TOPIC = 2;
@@ -186,7 +186,7 @@ final class TopicRequests {
 
     // Settings
 
-    /** Those of a node are asked of itself. */
+    /** Returns a connection to a broker that has the settings. Only a node itself has its own settings. */
     private Future<Connection> whoKnows(byte type, String name) {
         return type == NODE
                 ? brokers.members().compose(known -> brokers.node(Integer.parseInt(name), Connections.ASK))

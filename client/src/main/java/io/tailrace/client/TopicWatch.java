@@ -15,7 +15,10 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which topics a member wants, and how many partitions they have: looks again now and then. On the client's context only. */
+/**
+ * Resolves the topics of a member, and polls the metadata for topics that match its pattern. It runs only on the
+ * client's context.
+ */
 final class TopicWatch {
 
     private static final Logger log = LoggerFactory.getLogger(TopicWatch.class);
@@ -25,7 +28,7 @@ final class TopicWatch {
     private final Brokers brokers;
     private final Membership membership;
 
-    /** Partitions that each topic had when the member began, where that is known. */
+    /** The partition count of each topic when the member started, where it is known. */
     private final Map<String, Integer> atFirst = new HashMap<>();
 
     private Map<String, Integer> found = Map.of();
@@ -48,7 +51,7 @@ final class TopicWatch {
             look(membership.pattern(), wanted, failure);
             return;
         }
-        // Brokers that make topics on demand make them now. The others are read meanwhile.
+        // This request also creates missing topics if the brokers allow it. Existing topics do not wait for it.
         membership.topics().forEach(topic -> brokers.topic(topic, true)
                 .onSuccess(view -> atFirst.putIfAbsent(topic, view.leaders().size()))
                 .onFailure(none -> {
@@ -89,7 +92,7 @@ final class TopicWatch {
         return membership.pattern() == null ? new TreeSet<>(membership.topics()) : Set.copyOf(found.keySet());
     }
 
-    /** Whether the partition is newer than this member: all that is in it was written meanwhile. */
+    /** Returns true if the partition was created after the member started. */
     boolean isAdded(TopicPartition partition) {
         return partition.partition() >= atFirst.getOrDefault(partition.topic(), Integer.MAX_VALUE);
     }

@@ -17,12 +17,10 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Takes traces along with records, in their headers, if Vert.x has a tracer. A record that belongs to no trace begins none.
- */
+/** Propagates traces in record headers, if Vert.x has a tracer. A record without a trace starts no new one. */
 final class Traces {
 
-    /** The work on one record: where it is to run, and what to call when it has ended. */
+    /** The span of one record's work: the context on which the work runs, and the callback that ends the span. */
     interface Work {
 
         Context context();
@@ -92,7 +90,7 @@ final class Traces {
                 .invoke((sent, failure) -> tracer.receiveResponse(caller, null, span, failure, TagExtractor.empty()));
     }
 
-    /** The work on a record is a part of the trace in which it was sent. */
+    /** Starts a span for a record's work, in the trace of its sender. */
     Work begin(Context user, RawRecord record) {
         return tracer == null ? new Untraced(user) : begin(tracer, vertx.duplicate(user), record);
     }

@@ -13,10 +13,13 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.common.TopicPartition;
 
-/** What was acknowledged in one transaction. Noted from any thread, all else on the client's context. */
+/**
+ * The acknowledgements of one transaction. The {@code add} methods are thread-safe; all others run on the client's
+ * context.
+ */
 final class TransactedOffsets {
 
-    /** Records of one partition that a member got. */
+    /** A partition of a member, with its ledger. */
     private record Source(GroupMember member, TopicPartition partition, AckLedger ledger) {}
 
     private record Noted(Source source, long offset) {}
@@ -37,7 +40,7 @@ final class TransactedOffsets {
         foreign.add(new Foreign(group, Map.copyOf(offsets)));
     }
 
-    /** Sends the offsets to the coordinators of their groups. They count once the transaction is committed. */
+    /** Sends the offsets to their group coordinators. They take effect when the transaction commits. */
     Future<Void> commit(TransactionSession session) {
         for (Noted one = noted.poll(); one != null; one = noted.poll()) {
             acknowledged.computeIfAbsent(one.source(), first -> new TreeSet<>()).add(one.offset());
@@ -84,12 +87,15 @@ final class TransactedOffsets {
         });
     }
 
-    /** The records are still to be dealt with, in another transaction. */
+    /** Resumes regular commits after an abort. The records stay unacknowledged. */
     void aborted() {
         positions.keySet().forEach(source -> source.ledger().isInTransaction(false));
     }
 
-    /** The transaction's outcome is unknown. The members fetch their committed offsets and continue from there. */
+    /**
+     * Handles a transaction whose outcome is unknown. The members fetch their committed offsets and continue from
+     * there.
+     */
     void doubt() {
         positions.keySet().forEach(source -> source.member().readAgain(source.partition(), source.ledger()));
     }

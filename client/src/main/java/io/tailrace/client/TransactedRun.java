@@ -42,7 +42,7 @@ final class TransactedRun<L, W> {
     private static final Duration TICK = Duration.ofMillis(50);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
-    /** With so many bytes of input, a run that has work reads no more. */
+    /** A busy run stops reading when its backlogs hold this many bytes. */
     private static final long MAX_BYTES = 32 << 20;
 
     private final Plan<?, ?> plan;
@@ -187,7 +187,7 @@ final class TransactedRun<L, W> {
         return transaction != null && transaction.isOpen() ? transaction : null;
     }
 
-    /** @return true if it has stopped to let other tasks of the event loop run */
+    /** Starts ready tasks. Returns true if it has yielded to other tasks of the event loop. */
     private boolean startTasks(RunTransaction open, int maxRunning) {
         long turnEnd = System.nanoTime() + ProcessingRun.TURN_NANOS;
         List<Backlog> withoutSlot = new ArrayList<>();
@@ -239,7 +239,7 @@ final class TransactedRun<L, W> {
         advance();
     }
 
-    /** Checks the time limits, and the partitions that the group has taken away. */
+    /** Checks the timeouts, and drops the backlogs of lost partitions. */
     private void tick() {
         isTicking = false;
         long now = System.nanoTime();

@@ -9,7 +9,10 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One subscription to {@link Producer#inTransaction}: commits when the user's work completes, aborts when it fails, is cancelled or takes too long. Its state belongs to the client's context. */
+/**
+ * One subscription to {@link Producer#inTransaction}. It commits when the work completes, and aborts when the work
+ * fails, is cancelled or times out. Its state is confined to the client's context.
+ */
 final class TransactedWork {
 
     private final Bridge bridge;

@@ -49,7 +49,7 @@ final class TransactionSession implements Identities {
     private static final int DESCRIBE_VERSION = 0;
     private static final Set<String> ABORTED_STATES = Set.of("PrepareAbort", "CompleteAbort");
 
-    /** A rival that has aborted this producer's transaction asks again for its epoch within this time. */
+    /** A rival that has aborted this producer's transaction repeats its InitProducerId within this time. */
     private static final Duration RIVAL_RETRY = Duration.ofMillis(1_500);
 
     private static final Identity NOBODY = new Identity(-1, (short) -1);
@@ -67,17 +67,17 @@ final class TransactionSession implements Identities {
     /** True if the coordinator may have a transaction of the last identity that this producer has not ended. */
     private boolean mayBeOpen;
 
-    /** Part of the open transaction, or about to be. */
+    /** The partitions that are part of the open transaction, or are being added. */
     private final Map<TopicPartition, Promise<Identity>> added = new HashMap<>();
 
     private boolean hasOffsets;
 
-    /** To be part of it with the next request. */
+    /** The partitions for the next AddPartitionsToTxn request. */
     private final Set<TopicPartition> coming = new HashSet<>();
 
     /**
-     * @param isShared whether other producers may use the id too, such as a restarted program; the newest one wins
-     * @param timeout after which the coordinator aborts a transaction by itself
+     * @param isShared true if other producers may use the id too, such as a restarted program; the newest one wins
+     * @param timeout the time after which the coordinator aborts a transaction
      */
     TransactionSession(Vertx vertx, Brokers brokers, String id, boolean isShared, Duration timeout) {
         this.vertx = vertx;
@@ -92,7 +92,10 @@ final class TransactionSession implements Identities {
         return id;
     }
 
-    /** Ready for a transaction. Aborts one that was left open, by this program or by another with the same id. */
+    /**
+     * Returns the identity for the next transaction. Getting a new one aborts any transaction that was left open with
+     * this id.
+     */
     Future<Identity> ready() {
         if (identity == null || identity.failed()) {
             identity = begin();
@@ -188,7 +191,7 @@ final class TransactionSession implements Identities {
                 InitProducerIdResponseData::errorCode);
     }
 
-    /** Adds the partition to the transaction, with all others that are asked for in this turn. */
+    /** Adds the partition to the transaction. Calls in the same event-loop task share one request. */
     @Override
     public Future<Identity> of(TopicPartition partition) {
         if (lost != null) {
@@ -235,7 +238,9 @@ final class TransactionSession implements Identities {
         return request;
     }
 
-    /** Of the partitions that are refused only some say why. */
+    /**
+     * Returns the response's error. It prefers a real cause to OPERATION_NOT_ATTEMPTED, which the other partitions get.
+     */
     private static short error(AddPartitionsToTxnResponseData answer) {
         short found = Errors.NONE.code();
         for (var topic : answer.resultsByTopicV3AndBelow()) {
@@ -250,7 +255,7 @@ final class TransactionSession implements Identities {
         return found;
     }
 
-    /** Whatever the group commits with this identity is part of the transaction. */
+    /** Adds the group to the transaction, and returns the identity with which to commit its offsets. */
     Future<Identity> addOffsets(String group) {
         hasOffsets = true;
         return ready().compose(mine -> this.<AddOffsetsToTxnResponseData>ask(
@@ -278,7 +283,7 @@ final class TransactionSession implements Identities {
                 .compose(writer -> brokers.patiently(OFFSETS, () -> commits.commit(id, writer, offsets, seat)));
     }
 
-    /** Whether the coordinator knows of an open transaction, or may. */
+    /** Returns true if the coordinator may know of an open transaction. */
     boolean hasBegun() {
         return hasOffsets || !added.isEmpty();
     }
@@ -306,7 +311,8 @@ final class TransactionSession implements Identities {
     }
 
     /**
-     * Aborts with a new epoch: nothing that is still on its way can get into the log later, and the next writer may number its records from 0 without brokers taking them for duplicates.
+     * Aborts the transaction and gets a new epoch. Brokers then reject batches that are still in flight, and the next
+     * writer can start at sequence 0.
      */
     Future<Void> abort() {
         boolean wasEmpty = !hasBegun();
@@ -315,7 +321,7 @@ final class TransactionSession implements Identities {
             return Future.succeededFuture(); // the producer that fenced this one has aborted the transaction
         }
         if (wasEmpty) {
-            identity = null; // the next transaction gets the epoch
+            identity = null; // the next transaction gets a new epoch
             return Future.succeededFuture();
         }
         // Kafka fences a producer that restarts with its old identity, unless its transaction has ended before.

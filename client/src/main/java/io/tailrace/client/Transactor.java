@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The transactions of one producer, one after the other, as Kafka has it for each transactional id. On the client's context only. */
+/**
+ * Runs the transactions of one producer in sequence, because a transactional id has at most one open transaction. It
+ * runs only on the client's context.
+ */
 final class Transactor implements Lifecycle.Part {
 
     private enum Phase {
@@ -39,12 +42,12 @@ final class Transactor implements Lifecycle.Part {
         private volatile Phase phase = Phase.OPEN;
         private volatile @Nullable Throwable failure;
 
-        /** Fails when the transaction takes too long. */
+        /** Returns a future that fails when the transaction times out. */
         Future<Void> overdue() {
             return overdue.future();
         }
 
-        /** From any thread, as are the next ones. */
+        /** Returns the transaction's offsets. This method and the next three are thread-safe. */
         TransactedOffsets offsets() {
             return offsets;
         }
@@ -53,18 +56,18 @@ final class Transactor implements Lifecycle.Part {
             return phase == Phase.OPEN;
         }
 
-        /** Why it cannot be committed; null if it can. */
+        /** Returns the failure that prevents a commit, or null. */
         @Nullable
         Throwable failure() {
             return failure;
         }
 
-        /** After which it is aborted. */
+        /** Returns the transaction timeout. */
         Duration longest() {
             return longest;
         }
 
-        /** A record that cannot be written keeps the whole transaction from being committed. */
+        /** Writes a record. If the write fails, the transaction can no longer commit. */
         Future<RecordMetadata> write(Outgoing record) {
             return phase != Phase.OPEN
                     ? Future.failedFuture(new IllegalStateException("the transaction has ended"))
@@ -97,7 +100,7 @@ final class Transactor implements Lifecycle.Part {
 
     private static final Logger log = LoggerFactory.getLogger(Transactor.class);
 
-    /** How long a transaction that has failed waits until brokers know; they find out by themselves later. */
+    /** How long an abort waits for the coordinator, which otherwise expires the transaction later. */
     private static final Duration ABORT = Duration.ofSeconds(5);
 
     private final Vertx vertx;
@@ -121,7 +124,7 @@ final class Transactor implements Lifecycle.Part {
         this.writer = writers.get();
     }
 
-    /** Waits until those before it have ended. */
+    /** Starts a transaction after all earlier ones have ended. */
     Future<Turn> begin() {
         Throwable refusal = lifecycle.recordsRefused();
         if (refusal != null) {
@@ -143,7 +146,7 @@ final class Transactor implements Lifecycle.Part {
                 });
     }
 
-    /** All that was sent and acknowledged in it, or nothing. If this fails it is to be aborted. */
+    /** Commits the transaction's records and offsets. If this fails, the caller must abort it. */
     Future<Void> commit(Turn turn) {
         if (turn.phase != Phase.OPEN) {
             return Future.failedFuture(new IllegalStateException("the transaction has ended"));
@@ -169,7 +172,7 @@ final class Transactor implements Lifecycle.Part {
         }
         turn.phase = Phase.OVER;
         turn.offsets.aborted();
-        writer.stop(cause); // with what no broker knows yet: the next transaction has a writer of its own
+        writer.stop(cause); // fails the unsent records; the next transaction gets a new writer
         writer = writers.get();
         return Attempts.within(vertx, ABORT, session.abort())
                 .recover(failure -> {

@@ -59,8 +59,10 @@ record TypedRecords<K, V>(
     }
 
     /**
-     * @return null if the record is to be skipped
-     * @throws RecordDeserializationException if it cannot be read and is not to be skipped
+     * Deserializes a record.
+     *
+     * @return null if the record is skipped
+     * @throws RecordDeserializationException if the record is unreadable and not skipped
      */
     @Nullable
     ConsumerRecord<K, V> read(Origin origin, Record record) {
@@ -73,7 +75,7 @@ record TypedRecords<K, V>(
                 record.value());
     }
 
-    /** As {@link #read(Origin, Record)}. */
+    /** Like {@link #read(Origin, Record)}. */
     @Nullable
     ConsumerRecord<K, V> read(RawRecord record) {
         return read(
@@ -142,7 +144,7 @@ record TypedRecords<K, V>(
         return bytes == null ? ConsumerRecord.NULL_SIZE : bytes.remaining();
     }
 
-    /** As it was before a deserializer read in it. */
+    /** Returns the whole buffer, even if a deserializer has moved its position. */
     private static @Nullable ByteBuffer whole(@Nullable ByteBuffer bytes, int size) {
         return bytes == null ? null : bytes.duplicate().clear().limit(size);
     }

@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Vert.x 4.5. Its inner classes are not there when this is compiled, so that they are called by name. */
+/** The internals of Vert.x 4.5. The client is compiled against Vert.x 5, so it calls them by reflection. */
 final class Vertx4Inside implements VertxInside {
 
     private static final String VERTX = "io.vertx.core.impl.VertxInternal";
@@ -184,7 +184,7 @@ final class Vertx4Inside implements VertxInside {
         }
 
         private void on(String event, @Nullable Object request, long bytes) {
-            call(TYPE, metrics, event, new Class<?>[] {Object.class}, request); // libraries implement one of the two
+            call(TYPE, metrics, event, new Class<?>[] {Object.class}, request); // a metrics library implements only one of the two overloads
             call(TYPE, metrics, event, new Class<?>[] {Object.class, long.class}, request, bytes);
         }
 

@@ -24,10 +24,10 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Vert.x 5. */
+/** The internals of Vert.x 5. */
 final class Vertx5Inside implements VertxInside {
 
-    /** As Vert.x calls it in the names of metrics. */
+    /** The client type in the names of Vert.x metrics. */
     private static final String TYPE = "kafka";
 
     private final VertxInternal vertx;
@@ -95,7 +95,7 @@ final class Vertx5Inside implements VertxInside {
         return vertx.tracer();
     }
 
-    @SuppressWarnings("unchecked") // what a request is to the metrics comes back as it was
+    @SuppressWarnings("unchecked") // callers pass back the object that the metrics have returned
     private record Measured<M>(ClientMetrics<M, ?, ?> metrics) implements Requests {
 
         private Measured {
@@ -106,7 +106,7 @@ final class Vertx5Inside implements VertxInside {
         public @Nullable Object sent(String api, int bytes) {
             M request = metrics.init();
             metrics.requestBegin(request, api, null);
-            metrics.requestEnd(request); // libraries implement one of the two
+            metrics.requestEnd(request); // a metrics library implements only one of the two overloads
             metrics.requestEnd(request, bytes);
             return request;
         }

@@ -14,13 +14,16 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What libraries need of Vert.x and its public API does not have. It is in other places in Vert.x 4 than in 5; the client works with both. */
+/**
+ * The operations that the public API of Vert.x lacks. Vert.x 4 and 5 have them in different internal classes, and the
+ * client supports both.
+ */
 interface VertxInside {
 
-    /** The requests to a broker, as Vert.x' metrics see them. */
+    /** Reports the requests to one broker to the Vert.x metrics. */
     interface Requests {
 
-        /** @return stands for the request until it is {@link #answered} or {@link #lost} */
+        /** Reports a request, and returns the handle to pass to {@link #answered} or {@link #lost}. */
         @Nullable
         Object sent(String api, int bytes);
 
@@ -31,35 +34,36 @@ interface VertxInside {
         void close();
     }
 
-    /** A new context with an event loop, for the caller alone. */
+    /** Creates an event-loop context. */
     Context newContext();
 
-    /** As {@link #newContext}. What is opened on it stays open until it is closed, also while Vert.x closes. */
+    /** Like {@link #newContext}, but Vert.x does not close the context's resources when it closes. */
     Context newLastingContext();
 
-    /** The same event loop, with local data of its own. */
+    /** Returns a context on the same event loop, with its own local data. */
     Context duplicate(Context context);
 
     /**
-     * Runs when the calling verticle has stopped, or if there is none when Vert.x closes, which waits until the hook calls back.
+     * Adds a hook that runs when the calling verticle is undeployed, or outside a verticle when Vert.x closes. Vert.x
+     * waits until the hook calls back.
      *
-     * @return takes the hook away
+     * @return a task that removes the hook
      */
     Runnable beforeClose(Consumer<Runnable> hook);
 
-    /** Sends these bytes as they are, without a copy. */
+    /** Wraps the buffers for a write. With Vert.x 5 it does not copy them. */
     Buffer buffer(ByteBuffer... pieces);
 
-    /** Gives the handler what comes. The bytes are there until it returns. */
+    /** Passes the socket's input to the handler. Each buffer is valid only until the handler returns. */
     void read(NetSocket socket, Consumer<ByteBuf> handler);
 
     HttpClient newHttpClient(HttpClientOptions options);
 
-    /** Null if metrics are off. */
+    /** Returns the metrics for a broker's requests, or null if metrics are disabled. */
     @Nullable
     Requests requestsTo(SocketAddress broker, String namespace);
 
-    /** Null if tracing is off. */
+    /** Returns the tracer, or null if tracing is disabled. */
     @Nullable
     VertxTracer<?, ?> tracer();
 

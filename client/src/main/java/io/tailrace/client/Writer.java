@@ -41,27 +41,27 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the records of one producer to the leaders of their partitions, in one request for each broker and turn. It runs only on
- * the client's context.
+ * Sends the records of one producer to the partition leaders. The batches that become ready in one event-loop task
+ * share a request to each broker. It runs only on the client's context.
  */
 final class Writer implements Lifecycle.Part {
 
     private static final int PRODUCE_VERSION = 12;
 
-    /** With a newer one brokers expect the second protocol of transactions. */
+    /** With a higher version, brokers expect the second transaction protocol (KIP-890). */
     private static final int TRANSACTIONAL_PRODUCE_VERSION = 11;
 
     private static final short ACKS_ALL = -1;
     private static final long PAUSE_MS = 50;
     private static final int BATCH_OVERHEAD_BYTES = 128;
 
-    /** Batches: each may take milliseconds, in which nothing else happens on the client's context. */
+    /** The maximum number of batches to compress in one task. Each may block the client's context for milliseconds. */
     private static final int COMPRESSED_PER_TURN = 4;
 
     /** The senders have cancelled, so none of them sees this exception. */
     private static final CancellationException CANCELLED = new CancellationException("the send was cancelled");
 
-    /** Batches above it go out in several requests: some brokers take no request of more than a megabyte. */
+    /** The maximum size of a request with several batches. Some brokers reject requests above one megabyte. */
     private static final int REQUEST_BYTES = 1_000_000;
 
     private final Vertx vertx;
@@ -71,12 +71,12 @@ final class Writer implements Lifecycle.Part {
     private final Identities identities;
     private final Buffers buffers = new Buffers();
 
-    /** By topic and partition; null where nothing has been written. */
+    /** The queues of each topic, indexed by partition. An element is null until the partition's first record. */
     private final Map<String, @Nullable PartitionQueue[]> queues = new HashMap<>();
 
     private final Set<PartitionQueue> ready = new LinkedHashSet<>();
 
-    /** Where records without a key go until a batch is made of them. */
+    /** The partition of each topic that receives records without a key, until its batch is sent. */
     private final Map<String, Integer> common = new HashMap<>();
 
     private long pendingBytes;
@@ -88,7 +88,7 @@ final class Writer implements Lifecycle.Part {
     private boolean isTellingOfRoom;
     private boolean scheduled;
 
-    /** Why nothing is written any more. */
+    /** The reason why the writer has stopped; null while it runs. */
     private @Nullable Throwable stopped;
 
     Writer(Vertx vertx, Brokers brokers, ClientOptions options, Lifecycle lifecycle) {
@@ -107,7 +107,7 @@ final class Writer implements Lifecycle.Part {
         return pendingBytes + record.sizeBytes <= options.maxPendingBytes() || pendingBytes == 0;
     }
 
-    /** Calls back once when bytes have come free; then others may have been faster. */
+    /** Runs the callback once after buffer space is released. Other senders may have used that space by then. */
     void whenThereIsRoom(Runnable again) {
         waitingForRoom.add(again);
     }
@@ -116,7 +116,7 @@ final class Writer implements Lifecycle.Part {
         return lifecycle;
     }
 
-    /** As {@link #write}, with a future as the receipt. */
+    /** Like {@link #write}, but returns the outcome as a future. */
     Future<RecordMetadata> writeOne(Outgoing record) {
         Promise<RecordMetadata> written = Promise.promise();
         record.isSentFor(new Outgoing.Receipt() {
@@ -135,7 +135,7 @@ final class Writer implements Lifecycle.Part {
         return written.future();
     }
 
-    /** The outcome goes to the receiver that the record {@linkplain Outgoing#isSentFor is sent for}. */
+    /** Queues a record. Its {@linkplain Outgoing#isSentFor receipt} gets the outcome. */
     void write(Outgoing record) {
         Throwable refusal = refusal(record);
         if (refusal != null) {
@@ -158,7 +158,7 @@ final class Writer implements Lifecycle.Part {
     }
 
     private @Nullable Throwable refusal(Outgoing record) {
-        // A transaction that has begun when the client closes is let to its end.
+        // A transaction that is open when the client closes may still finish.
         Throwable closed = identities.transactionalId() == null ? lifecycle.recordsRefused() : stopped;
         if (closed != null) {
             return closed;
@@ -277,7 +277,7 @@ final class Writer implements Lifecycle.Part {
         return chosen;
     }
 
-    /** With what else becomes ready in this turn. */
+    /** Schedules a queue for sending, together with the others that become ready in this task. */
     private void send(PartitionQueue queue) {
         ready.add(queue);
         if (!scheduled) {
@@ -302,7 +302,7 @@ final class Writer implements Lifecycle.Part {
         if (!ready.isEmpty()) {
             scheduled = true;
             vertx.setTimer(
-                    1, go -> sendReady()); // what comes from sockets has its turn first, unlike with runOnContext
+                    1, go -> sendReady()); // unlike runOnContext, a timer lets socket events run first
         }
         Map<Integer, Map<PartitionQueue, Batch>> byLeader = new HashMap<>();
         Map<Integer, Integer> bytes = new HashMap<>();
@@ -349,7 +349,7 @@ final class Writer implements Lifecycle.Part {
                 .onFailure(failure -> fail(queue.abandon(), failure));
     }
 
-    /** Before the next transaction: each partition is to be part of it before something is written there. */
+    /** Makes each partition register with the next transaction before its first batch. */
     void identifyAgain() {
         eachQueue(PartitionQueue::identifyAgain);
     }
@@ -381,7 +381,7 @@ final class Writer implements Lifecycle.Part {
                 }));
     }
 
-    /** @param used gets the buffers that the request takes */
+    /** @param used receives the pooled buffers of the request */
     private ProduceRequestData request(Map<PartitionQueue, Batch> batches, List<ByteBuffer> used) {
         ProduceRequestData request = new ProduceRequestData()
                 .setTransactionalId(identities.transactionalId())
@@ -472,7 +472,7 @@ final class Writer implements Lifecycle.Part {
         }
     }
 
-    /** The batch's outcome is unknown. Later records are written with a new identity. */
+    /** Fails a batch whose outcome is unknown. Later records are written with a new identity. */
     private void lose(PartitionQueue queue, Throwable cause) {
         identities.renounce(cause);
         fail(queue.lost(), cause);

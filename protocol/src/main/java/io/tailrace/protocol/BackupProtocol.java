@@ -2,51 +2,52 @@
 package io.tailrace.protocol;
 
 /**
- * How commands and the console reach a cluster's backup: as a configuration resource of a type that Kafka does not have, so that Kafka's
- * logins and rules apply. DescribeConfigs returns the state. IncrementalAlterConfigs restores the topic that the resource names; its entries
- * are the arguments, and the response's message is the report.
+ * The protocol by which commands and the console control a cluster's backup. The backup is a configuration resource of
+ * a type that Kafka does not define, so that logins and ACLs apply to it. DescribeConfigs returns the state as rows.
+ * IncrementalAlterConfigs restores the topic that the resource names; its entries are the arguments, and the response's
+ * message is the report.
  */
 public final class BackupProtocol {
 
-    /** Kafka's resource types are powers of two. */
+    /** Cannot clash with Kafka's resource types, which are powers of two. */
     public static final byte RESOURCE_TYPE = 98;
 
-    /** Row of the state: {@code backup.to}. A node without a backup returns no rows. */
+    /** Status row: the value of {@code backup.to}. A node without a backup returns no rows. */
     public static final String PLACE = "place";
 
-    /** Row of the state, and argument: the name of a cluster's folder in that place. */
+    /** Status row and argument: the name of the cluster's folder in the backup location. */
     public static final String BACKUP = "backup";
 
-    /** Rows of the state: time and age of the newest point; absent if there is none. */
+    /** Status rows: the time and the age of the newest restore point; absent if there is none. */
     public static final String POINT_MS = "point.ms";
 
     public static final String AGE_MS = "age.ms";
 
-    /** Row of the state: the size of the records. */
+    /** Status row: the size of the records in the backup. */
     public static final String BYTES = "bytes";
 
-    /** Row of the state: the problems, one on each line; absent if there are none. */
+    /** Status row: the problems, one on each line; absent if there are none. */
     public static final String PROBLEM = "problem";
 
-    /** Prefix of a row for each topic that is being restored. The value says why that stalls, or is empty. */
+    /** Prefix of a status row for each topic that is being restored. The value is the reason for a stall, or empty. */
     public static final String RESTORING = "restoring.";
 
     /** Argument: the name of the new topic. */
     public static final String AS = "as";
 
-    /** Argument: the latest time of the point, in milliseconds since the epoch. */
+    /** Argument: restore the newest point up to this time, in milliseconds since the epoch. */
     public static final String AT_MS = "at.ms";
 
     /** Argument: the replication factor of the new topic. */
     public static final String REPLICAS = "replicas";
 
-    /** Row of the state: findings that need no action, one on each line; absent if there are none. */
+    /** Status row: findings that need no action, one on each line; absent if there are none. */
     public static final String NOTE = "note";
 
-    /** Row of the state: the start of the last complete verification, or 0. Releases that do not verify omit it. */
+    /** Status row: the start of the last complete verification, or 0. Releases that do not verify omit it. */
     public static final String VERIFIED_MS = "verified.ms";
 
-    /** Row of the state: the number of objects that the running verification has yet to read. */
+    /** Status row: the number of objects that the running verification has yet to read. */
     public static final String UNVERIFIED = "unverified";
 
     /** Argument: restore all that is readable. */

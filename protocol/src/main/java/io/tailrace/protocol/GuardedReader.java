@@ -6,27 +6,28 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Readable;
 
 /**
- * Lets kafka-clients' generated readers read a frame, with a limited number of reads and never beyond its end.
+ * Lets the generated readers of kafka-clients read a frame, with a limited number of reads and never beyond its end.
  *
- * <p>The generated readers of 4.4 check an array's length against the remaining bytes and against a million, and set room for a thousand
- * aside at first. What they do not bound is nesting and amplification: a million empty structures of two bytes each are a frame of 2 MB and
- * some hundred MB of objects. Here each object costs at least one of a limited number of reads ({@link FrameLimits#readCount()}).
+ * <p>The generated readers of 4.4 check an array's length against the remaining bytes and against a million, and
+ * preallocate at most a thousand elements. They do not bound nesting and amplification: a million empty structures of
+ * two bytes each are a frame of 2 MB, but several hundred MB of objects. Here each object costs at least one of a
+ * limited number of reads ({@link FrameLimits#readCount()}).
  *
- * <p>Byte ranges and records are slices of the frame's buffer, not copies. If {@link #handedOutSlices()} is false, the buffer can
- * be released as soon as it is parsed.
+ * <p>Byte ranges and records are slices of the frame's buffer, not copies. If {@link #handedOutSlices()} is false, the
+ * buffer can be released as soon as it is parsed.
  *
- * <p>A {@link Meter} charges for the objects as they are made, {@value #SLAB_READS} reads at a time. If there is no room, reading
- * ends with {@link NoRoomException}, and a new reader may read the frame again from its start.
+ * <p>A {@link Meter} reserves memory for the objects, {@value #SLAB_READS} reads at a time. If it refuses, reading
+ * fails with a {@link NoRoomException}, and a new reader may read the frame again from its start.
  *
- * <p>One thread at a time. Every method may throw {@link MalformedFrameException}, {@link NoRoomException}, or a runtime exception of kafka-clients or of
- * {@link ByteBuffer}, which {@link RequestBody} turns into one.
+ * <p>Not thread-safe. Every method may throw a {@link MalformedFrameException}, a {@link NoRoomException}, or a runtime
+ * exception of kafka-clients or {@link ByteBuffer}. {@link RequestBody} converts the latter to the first.
  */
 public final class GuardedReader implements Readable {
 
-    /** Reads between two questions to the meter: a small request asks once. */
+    /** The number of reads in one reservation, so that a small request calls the meter once. */
     public static final int SLAB_READS = 512;
 
-    /** Bytes that are copied to the heap, as those of a string are, count as a read for each so many. */
+    /** Data that is copied to the heap, such as a string, costs one read for this many bytes. */
     private static final int COPIED_BYTES = 32;
 
     private final ByteBufferAccessor bytes;
@@ -36,32 +37,35 @@ public final class GuardedReader implements Readable {
     private int grantLeft;
     private boolean handedOutSlices;
 
-    /** Whether there is memory for what reading makes. */
+    /** Reserves memory for the objects that parsing creates. */
     @FunctionalInterface
     public interface Meter {
 
-        /** Takes memory for the objects of {@code readCount} more reads, or refuses. */
+        /** Reserves memory for the objects of {@code readCount} more reads. Returns false if there is not enough. */
         boolean grants(int readCount);
     }
 
-    /** Reads from the position of {@code frame} to its limit; moves its position. There is memory for whatever it makes. */
+    /**
+     * Creates a reader without a memory limit. It reads from the position of {@code frame} to its limit, and moves the
+     * position.
+     */
     public GuardedReader(ByteBuffer frame, int readCount) {
         this(frame, readCount, reads -> true);
     }
 
-    /** Reads from the position of {@code frame} to its limit; moves its position. */
+    /** Creates a reader that reads from the position of {@code frame} to its limit, and moves the position. */
     public GuardedReader(ByteBuffer frame, int readCount, Meter meter) {
         bytes = new ByteBufferAccessor(frame);
         this.readCount = readCount;
         this.meter = meter;
     }
 
-    /** Whether something read is a view of the frame's memory. */
+    /** Returns true if a parsed field refers to the frame's memory. */
     public boolean handedOutSlices() {
         return handedOutSlices;
     }
 
-    /** How many reads there were so far: the objects made from the frame are no more. */
+    /** Returns the number of reads so far, which is an upper bound for the number of parsed objects. */
     public int readsDone() {
         return readsGranted - grantLeft;
     }

@@ -20,7 +20,7 @@ public final class MalformedFrameException extends RuntimeException {
         this.reason = reason;
     }
 
-    /** What is wrong with the frame, for a log line. */
+    /** Returns the fault of the frame, for a log line. */
     public String reason() {
         return reason;
     }

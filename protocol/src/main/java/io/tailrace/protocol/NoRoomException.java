@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.protocol;
 
-/** There is no memory at the moment for what a frame would become; nothing is wrong with the frame, which may be read again later. */
+/** The node currently lacks the memory to parse a frame. The frame is not at fault, and may be parsed again later. */
 public final class NoRoomException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** Thrown often when a node is short of memory, and never looked at: it has no stack trace. */
+    /** Creates the exception without a stack trace, because a node that is short of memory throws it often. */
     public NoRoomException() {
         super("no memory for this request now", null, false, false);
     }

@@ -3,16 +3,16 @@ package io.tailrace.protocol;
 
 import org.apache.kafka.common.requests.AbstractRequest;
 
-/** Reads what follows a request header, with the generated readers of kafka-clients. */
+/** Parses the body of a request with the generated readers of kafka-clients. */
 public final class RequestBody {
 
     private RequestBody() {}
 
     /**
-     * Reads the body of a request whose version kafka-clients knows. Bytes after its end are ignored, as Kafka does.
+     * Reads the body of a request whose version kafka-clients supports. Trailing bytes are ignored, as in Kafka.
      *
-     * @throws MalformedFrameException whatever is wrong with the bytes
-     * @throws NoRoomException the reader's meter refused memory
+     * @throws MalformedFrameException if the bytes are invalid
+     * @throws NoRoomException if the reader's meter refuses memory
      */
     public static AbstractRequest read(RequestHead head, GuardedReader frame) {
         try {

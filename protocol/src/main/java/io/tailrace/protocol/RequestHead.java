@@ -16,20 +16,20 @@ import org.apache.kafka.common.protocol.ApiKeys;
  *  .. tagged fields    header version 2 only, that is: when the version of this API is flexible
  * </pre>
  *
- * <p>The first 8 bytes have this form in every version of every API. The rest is read only if kafka-clients knows the version;
- * otherwise {@link #clientId} is empty. Tagged fields of the header are skipped, as none is defined.
+ * <p>The first 8 bytes have this form in every version of every API. The rest is read only if kafka-clients supports
+ * the version; otherwise {@link #clientId} is empty. Tagged fields of the header are skipped, as none is defined.
  *
- * @param clientId empty if null
+ * @param clientId empty if the request has none
  */
 public record RequestHead(ApiKeys api, short version, int correlationId, String clientId) {
 
-    /** Shortest frame that could hold a header. */
+    /** The size of the smallest frame that can hold a header. */
     public static final int MIN_BYTES = 8;
 
     /**
      * Reads a header and leaves {@code frame} at the body.
      *
-     * @throws MalformedFrameException no header, or of an API that does not exist
+     * @throws MalformedFrameException if the header is invalid, or its API does not exist
      */
     public static RequestHead read(GuardedReader frame) {
         if (frame.remaining() < MIN_BYTES) {
@@ -56,7 +56,7 @@ public record RequestHead(ApiKeys api, short version, int correlationId, String 
         }
     }
 
-    /** Version of the header that goes before the response; 0 for ApiVersions whatever its version. */
+    /** Returns the version of the response header. It is always 0 for ApiVersions. */
     public short responseHeaderVersion() {
         return api.responseHeaderVersion(version);
     }

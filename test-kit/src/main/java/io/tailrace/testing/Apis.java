@@ -10,18 +10,18 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** The requests that an in-memory broker answers, in which versions. */
+/** The APIs and versions that an in-memory broker supports, with their handlers. */
 final class Apis {
 
     /**
-     * The client behind a request.
+     * The client that has sent a request.
      *
-     * @param connectionId a number of its own for each connection
-     * @param disconnect closes the connection without an answer
+     * @param connectionId unique for each connection
+     * @param disconnect closes the connection without a response
      */
     record Caller(long connectionId, String clientId, short version, Runnable disconnect) {}
 
-    /** Answers a request, with the broker's lock; null if the client wants no answer. */
+    /** Handles a request while holding the broker's lock. Returns null if the client expects no response. */
     interface Handler<T extends ApiMessage> {
         @Nullable
         ApiMessage handle(Caller caller, T request) throws InterruptedException;
@@ -35,7 +35,7 @@ final class Apis {
         add(ApiKeys.API_VERSIONS, 0, 5, (caller, request) -> versions(Errors.NONE));
     }
 
-    @SuppressWarnings("unchecked") // each API has one class of requests
+    @SuppressWarnings("unchecked") // each API has one request class
     <T extends ApiMessage> void add(ApiKeys key, int oldest, int newest, Handler<T> handler) {
         all.put(key, new Api(oldest, newest, (Handler<ApiMessage>) handler));
     }

@@ -9,12 +9,12 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.errors.DisconnectException;
 
 /**
- * What all parts of one in-memory broker share: a lock that guards its state, and its time. The threads of connections
- * hold the lock while they handle a request, and release it only while they wait.
+ * The lock and the clock that all parts of an in-memory broker share. A connection's thread holds the lock while it
+ * handles a request, and releases it only to wait.
  */
 final class BrokerLock {
 
-    /** The only node. */
+    /** The id of the broker's only node. */
     static final int NODE_ID = 1;
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -48,7 +48,7 @@ final class BrokerLock {
         }
     }
 
-    /** As {@link #locked}, for a step without a result. */
+    /** Like {@link #locked}, for a step without a result. */
     void change(Change change) {
         locked(() -> {
             change.run();
@@ -56,13 +56,13 @@ final class BrokerLock {
         });
     }
 
-    /** Wakes all threads that wait for a change, once this one lets go of the lock. */
+    /** Wakes all threads that wait for a change. They continue when this thread releases the lock. */
     void signal() {
         changed.signalAll();
     }
 
-    /** Waits for a change of the state, with the lock. */
-    @SuppressWarnings("WaitNotInLoop") // callers look at the state again, and wait again
+    /** Waits until the state changes. The caller must hold the lock. */
+    @SuppressWarnings("WaitNotInLoop") // the callers loop
     void awaitChange() throws InterruptedException {
         checkOpen();
         changed.await();
@@ -70,11 +70,11 @@ final class BrokerLock {
     }
 
     /**
-     * As {@link #awaitChange()}, for a limited time.
+     * Like {@link #awaitChange()}, with a timeout.
      *
-     * @return the nanoseconds that are left, or 0 or less if the time is over
+     * @return the remaining nanoseconds; 0 or less after the timeout
      */
-    @SuppressWarnings("WaitNotInLoop") // callers look at the state again, and wait again
+    @SuppressWarnings("WaitNotInLoop") // the callers loop
     long awaitChange(long nanos) throws InterruptedException {
         checkOpen();
         long left = changed.awaitNanos(nanos);
@@ -92,7 +92,10 @@ final class BrokerLock {
         isClosed = true;
     }
 
-    /** The time of sessions and transactions, milliseconds since the epoch. It stands still unless a test moves it. */
+    /**
+     * Returns the time of sessions and transactions, in milliseconds since the epoch. It changes only when a test
+     * advances it.
+     */
     long nowMs() {
         return nowMs;
     }
@@ -102,9 +105,9 @@ final class BrokerLock {
     }
 
     /**
-     * Waits until something is true, for a test.
+     * Waits for a test's condition.
      *
-     * @param message for the error if it does not become true in time
+     * @param message supplies the text of the {@link AssertionError} after the timeout
      */
     void await(BooleanSupplier isTrue, Supplier<String> message) {
         change(() -> {

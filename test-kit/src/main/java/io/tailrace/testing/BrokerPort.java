@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port of an in-memory broker, on this machine only. Each connection has a thread, which answers one
- * request after the other, as Kafka does.
+ * The Kafka port of an in-memory broker, on the loopback address. Each connection has a thread, which handles its
+ * requests in order.
  */
 final class BrokerPort {
 
@@ -137,7 +137,7 @@ final class BrokerPort {
                 .flip();
     }
 
-    /** Whether clients can connect. To end this closes the open connections too. */
+    /** Accepts or refuses new connections. Refusing them also closes the open ones. */
     void setReachable(boolean isReachable) {
         this.isReachable = isReachable;
         if (!isReachable) {

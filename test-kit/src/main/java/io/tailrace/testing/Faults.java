@@ -7,7 +7,7 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** What a test wants to go wrong, by topic. Each fault happens once, in the order in which the test asked. */
+/** The failures that a test has injected, by topic. Each happens once, in the order of injection. */
 final class Faults {
 
     sealed interface Fault {}

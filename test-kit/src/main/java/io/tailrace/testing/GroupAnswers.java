@@ -72,12 +72,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
-/** Answers requests about groups and their offsets, for members of both protocols. */
+/** Handles the requests for groups and offsets, in both group protocols. */
 final class GroupAnswers {
 
     private static final long AS_LONG_AS_OTHERS = -1;
 
-    /** Members report often, so that partitions move within milliseconds. */
+    /** A short heartbeat interval, so that rebalances take milliseconds. */
     private static final ConsumerRules RULES = new ConsumerRules(
             ConsumerRules.DEFAULT.session(),
             new Bounded(100, 100, 5_000),
@@ -155,7 +155,7 @@ final class GroupAnswers {
         return response;
     }
 
-    /** Adds a request that the machine answers in Kafka's own messages. */
+    /** Registers an API whose messages the group machine handles directly. */
     private <T extends ApiMessage> void addMemberRequest(
             Apis apis, ApiKeys key, int oldest, int newest, Function<T, String> groupId) {
         apis.<T>add(key, oldest, newest, (caller, request) -> {
@@ -176,7 +176,7 @@ final class GroupAnswers {
         return seen.contains(groupId);
     }
 
-    /** For a client that may see all topics. */
+    /** Builds a request from a client that may access all topics. */
     KafkaRequest request(String groupId, ApiMessage request, String clientId, short version) {
         seen.add(groupId);
         return new KafkaRequest(
@@ -191,7 +191,7 @@ final class GroupAnswers {
         for (String groupId : request.groups()) {
             DescribeGroupsResponseData.DescribedGroup group =
                     (DescribeGroupsResponseData.DescribedGroup) describe(GroupType.CLASSIC, groupId);
-            // Up to this version, a group that is not there is a dead one without an error.
+            // In these versions, an unknown group has the state Dead and no error.
             response.groups().add(group.setErrorCode(Errors.NONE.code()).setErrorMessage(null));
         }
         return response;
@@ -247,7 +247,7 @@ final class GroupAnswers {
         return response;
     }
 
-    /** @param refusal why the transaction takes no offsets, or NONE */
+    /** @param refusal the error from verifying the transaction, or NONE */
     TxnOffsetCommitResponseData commitInTransaction(Caller caller, TxnOffsetCommitRequestData request, Errors refusal)
             throws InterruptedException {
         List<Position> positions = new ArrayList<>();
@@ -292,7 +292,7 @@ final class GroupAnswers {
         OffsetRequest.Commit of(List<OffsetRequest.Offset> offsets);
     }
 
-    /** Commits what belongs to topics that exist. */
+    /** Commits the offsets of existing partitions, and returns the error code for each partition. */
     private Map<TopicPartition, Errors> store(List<Position> positions, Committing commit) throws InterruptedException {
         Map<TopicPartition, Errors> errors = new LinkedHashMap<>();
         List<OffsetRequest.Offset> offsets = new ArrayList<>();

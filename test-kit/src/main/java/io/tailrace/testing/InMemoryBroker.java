@@ -36,7 +36,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker for unit tests. It starts in milliseconds, keeps everything in memory, and fails when a test asks for it.
+ * A broker for unit tests. It starts in milliseconds, keeps everything in memory, and lets tests inject failures.
  *
  * <pre>{@code
  * try (InMemoryBroker broker = InMemoryBroker.start()) {
@@ -47,12 +47,12 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Every client that speaks Kafka's protocol can connect: the reactive client, {@code KafkaConsumer} and {@code
- * KafkaProducer}, or another program on this machine. Groups, idempotence and transactions follow the rules of the real
- * broker, with its code. A topic is created with one partition when a client first asks for it.
+ * <p>Any Kafka client can connect: the reactive client, {@code KafkaConsumer} and {@code KafkaProducer}, or another
+ * program on the same machine. Groups, idempotence and transactions run the code of the real broker. A topic is created
+ * with one partition when a client first requests it.
  *
- * <p><b>Time stands still</b> unless a test {@linkplain #passTime moves it}: a breakpoint ends no session and no
- * transaction. All methods may be called from any thread.
+ * <p><b>Time stands still</b> unless a test {@linkplain #passTime advances it}, so a breakpoint expires no session and
+ * no transaction. Thread-safe.
  */
 public final class InMemoryBroker implements AutoCloseable {
 
@@ -77,13 +77,13 @@ public final class InMemoryBroker implements AutoCloseable {
         groups.setAddress(address);
     }
 
-    /** Starts a broker on a free port that only this machine reaches. */
+    /** Starts a broker on a free port of the loopback address. */
     public static InMemoryBroker start() {
         NodeJava.requireInProcess();
         return new InMemoryBroker();
     }
 
-    /** For {@code bootstrap.servers}: host and port. */
+    /** Returns the host and port, for {@code bootstrap.servers}. */
     public String address() {
         return connections.host() + ":" + connections.port();
     }
@@ -131,7 +131,7 @@ public final class InMemoryBroker implements AutoCloseable {
         write(new ProducerRecord<>(topic, key, value));
     }
 
-    /** As {@link #write(String, String, String)}, with a partition, a time or headers. */
+    /** Like {@link #write(String, String, String)}, for a record with a partition, a timestamp or headers. */
     public void write(ProducerRecord<String, String> record) {
         write(record, RecordFormat.strings(), RecordFormat.strings());
     }
@@ -171,14 +171,14 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     /**
-     * The records of a topic, partition by partition, as text. Records of open and aborted transactions are not among
-     * them.
+     * Returns the records of a topic as text, partition by partition. Records of open and aborted transactions are left
+     * out.
      */
     public List<ConsumerRecord<String, String>> records(String topic) {
         return records(topic, new StringDeserializer(), new StringDeserializer());
     }
 
-    /** As {@link #records(String)}, for records that are not text. */
+    /** Like {@link #records(String)}, for records that are not text. */
     public <K, V> List<ConsumerRecord<K, V>> records(String topic, Deserializer<K> keys, Deserializer<V> values) {
         return broker.locked(() -> {
             List<ConsumerRecord<K, V>> all = new ArrayList<>();
@@ -221,7 +221,7 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     /**
-     * Waits until a topic has enough records, and returns them all.
+     * Waits until a topic has at least this many records, and returns all of them.
      *
      * @throws AssertionError after 20 seconds
      */
@@ -232,7 +232,7 @@ public final class InMemoryBroker implements AutoCloseable {
         return records(topic);
     }
 
-    /** How far a group has come: for each partition the offset of the record that it reads next. */
+    /** Returns the committed offsets of a group. Each is the offset of the next record to read. */
     public Map<TopicPartition, Long> committed(String group) {
         return broker.locked(() -> groups.coordinator()
                 .ask(
@@ -249,15 +249,15 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     /**
-     * Waits until the topic and the group exist, and the group has acknowledged all records of the topic.
+     * Waits until the topic and the group exist, and the group has committed all records of the topic.
      *
-     * @throws AssertionError after 20 seconds, so also if a name is misspelled
+     * @throws AssertionError after 20 seconds, for example if a name is misspelled
      */
     public void awaitProcessed(String group, String topic) {
         broker.await(() -> whyUnprocessed(group, topic).isEmpty(), () -> whyUnprocessed(group, topic));
     }
 
-    /** Returns an empty string if the group has processed the topic. */
+    /** Returns the reason why the group has not processed the topic, or an empty string if it has. */
     String whyUnprocessed(String group, String topic) {
         return broker.locked(() -> {
             if (topics.find(topic) == null) {
@@ -279,10 +279,7 @@ public final class InMemoryBroker implements AutoCloseable {
                 .count();
     }
 
-    /**
-     * Lets a member join a group, so that the application's members lose partitions to it. Close it, and they get them
-     * back.
-     */
+    /** Adds a member to a group, which takes partitions from the application's members. Close it to give them back. */
     public TestMember join(String group, String... topics) {
         TestMember member = new TestMember(broker, this.topics, groups, group, List.of(topics), members::remove);
         members.add(member);
@@ -293,10 +290,9 @@ public final class InMemoryBroker implements AutoCloseable {
     }
 
     /**
-     * Rejects the next batch that a producer sends to a topic. The producer retries after an error that Kafka calls
-     * retriable, such as {@link org.apache.kafka.common.errors.NotLeaderOrFollowerException}; its {@code send} fails
-     * after others, such as {@link org.apache.kafka.common.errors.RecordTooLargeException}. Call it again for more
-     * batches.
+     * Rejects the next batch that a producer sends to a topic. The producer retries after a retriable error, such as
+     * {@link org.apache.kafka.common.errors.NotLeaderOrFollowerException}. Its {@code send} fails after any other, such
+     * as {@link org.apache.kafka.common.errors.RecordTooLargeException}. Each call rejects one more batch.
      */
     public void rejectNextWrite(String topic, ApiException error) {
         Errors known = Errors.forException(error);
@@ -306,7 +302,7 @@ public final class InMemoryBroker implements AutoCloseable {
 
     /**
      * Writes the next batch that a producer sends to a topic, and closes the connection before the response. The
-     * producer cannot know whether the batch was written; the topic must not have it twice.
+     * producer cannot know whether the batch was written, and its retry must not create a duplicate.
      */
     public void loseNextConfirmation(String topic) {
         addFault(topic, new Faults.Unconfirmed());
@@ -318,19 +314,22 @@ public final class InMemoryBroker implements AutoCloseable {
         });
     }
 
-    /** Closes all connections. Clients connect again. */
+    /** Closes all connections. Clients may reconnect at once. */
     public void disconnectClients() {
         connections.closeAll();
     }
 
-    /** With {@code false}, closes all connections and refuses new ones, as in an outage, until it is {@code true}. */
+    /**
+     * Starts an outage with {@code false}, which closes all connections and refuses new ones. Ends it with {@code
+     * true}.
+     */
     public void setReachable(boolean isReachable) {
         connections.setReachable(isReachable);
     }
 
     /**
-     * Moves the time of groups and transactions on, as if clients were silent meanwhile. After 45 seconds groups
-     * have removed their members, which join again; transactions that are older than their timeout are aborted.
+     * Advances the clock of groups and transactions, as if all clients were silent for this time. After 45 seconds,
+     * groups remove their members, which then rejoin. Transactions that exceed their timeout are aborted.
      */
     public void passTime(Duration time) {
         broker.change(() -> {

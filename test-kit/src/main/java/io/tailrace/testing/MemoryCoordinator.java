@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Runs the machine of the real broker's coordinators. Its log is empty and takes every record at once. Use it with the
+ * Runs a coordinator machine of the real broker without a log: every append commits at once. Callers must hold the
  * broker's lock.
  */
 final class MemoryCoordinator<Q, A, F> {
@@ -37,13 +37,13 @@ final class MemoryCoordinator<Q, A, F> {
         feed(new CoordinatorEvent.Elected<>(0));
     }
 
-    /** Asks, and waits for the answer. */
+    /** Submits a request and waits for its response. */
     <T extends A, R> R ask(Q request, Class<T> type, Function<T, R> answered, Function<Errors, R> refused)
             throws InterruptedException {
         Object[] answer = new Object[1];
         request(request, given -> answer[0] = given);
         if (answer[0] == null) {
-            broker.signal(); // the request may have answered others
+            broker.signal(); // the request may have completed those of other threads
         }
         while (answer[0] == null) {
             broker.awaitChange();
@@ -51,7 +51,10 @@ final class MemoryCoordinator<Q, A, F> {
         return answer[0] instanceof Errors error ? refused.apply(error) : answered.apply(type.cast(answer[0]));
     }
 
-    /** Asks. What is to be done with the answer, or with the {@link Errors error}, may ask again. */
+    /**
+     * Submits a request. The callback receives the response or an {@link Errors error}, and may submit further
+     * requests.
+     */
     void request(Q request, Consumer<Object> answered) {
         long ticket = ++lastTicket;
         waiting.put(ticket, answered);
@@ -92,7 +95,7 @@ final class MemoryCoordinator<Q, A, F> {
             answer(refuse.ticket(), refuse.error());
         } else if (effect instanceof CoordinatorEffect.WakeAt<A> wake) {
             wakeAtMs = wake.atMs();
-        } else if (!(effect instanceof CoordinatorEffect.TooLarge<A>)) { // that request is refused as well
+        } else if (!(effect instanceof CoordinatorEffect.TooLarge<A>)) { // the machine also refuses that request, which reports the error
             throw new IllegalStateException("the in-memory broker does not handle " + effect);
         }
     }
@@ -104,12 +107,12 @@ final class MemoryCoordinator<Q, A, F> {
         }
     }
 
-    /** When it has something to do by itself, in the broker's time. */
+    /** Returns the broker time of the machine's next timer. */
     long wakeAtMs() {
         return wakeAtMs;
     }
 
-    /** Does what is due at the broker's time. */
+    /** Runs the timers that are due at the broker's time. */
     void wake() {
         feed(new CoordinatorEvent.Woken<>());
     }

@@ -26,12 +26,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
-/** One partition in memory. Producers and transactions are judged by the rules of the real log. */
+/** One partition in memory. It validates batches, producers and transactions with the code of the real log. */
 final class MemoryPartition {
 
     /**
-     * @param baseOffset the offset of the first record; -1 with an error
-     * @param logAppendTimeMs -1 if the producer's timestamps stay
+     * @param baseOffset the offset of the first record; -1 after an error
+     * @param logAppendTimeMs -1 if the producer's timestamps are kept
      */
     record Appended(Errors error, String message, long baseOffset, long logAppendTimeMs) {
 
@@ -40,7 +40,7 @@ final class MemoryPartition {
         }
     }
 
-    /** @param aborted transactions that a reader of committed records leaves out */
+    /** @param aborted the transactions that a read_committed consumer must skip */
     record Found(MemoryRecords records, List<CompletedTransaction> aborted) {}
 
     private final ProducerStates producers = new ProducerStates(ProducerLimits.DEFAULT);
@@ -104,7 +104,7 @@ final class MemoryPartition {
         return endOffset;
     }
 
-    /** The end for readers: of committed records only, or of all. */
+    /** Returns the last stable offset for read_committed consumers, and the end offset for others. */
     long endFor(boolean isCommittedOnly) {
         return isCommittedOnly ? producers.lastStableOffset(endOffset) : endOffset;
     }
@@ -115,7 +115,7 @@ final class MemoryPartition {
         byLastOffset.headMap(offset, false).clear();
     }
 
-    /** Whole batches from the one that has the offset; at least one if there is any. */
+    /** Reads whole batches, starting with the one that contains the offset. The first batch may exceed the limit. */
     Found read(long offset, int maxBytes, boolean isCommittedOnly) {
         long end = endFor(isCommittedOnly);
         List<ByteBuffer> found = new ArrayList<>();
@@ -145,20 +145,20 @@ final class MemoryPartition {
         return all.flip();
     }
 
-    /** The records that a reader of committed records gets. */
+    /** Returns the records that a read_committed consumer would get. */
     List<Record> committed() {
         List<Record> all = new ArrayList<>();
         visit(record -> !all.add(record));
         return all;
     }
 
-    /** The first committed record that has at least this time, or null. */
+    /** Returns the first committed record with this timestamp or a later one, or null. */
     @Nullable
     Record firstSince(long timestamp) {
         return visit(record -> record.timestamp() >= timestamp);
     }
 
-    /** The first committed record that passes the test, or null. */
+    /** Returns the first committed record that passes the test, or null. */
     private @Nullable Record visit(Predicate<Record> test) {
         long end = endFor(true);
         for (ByteBuffer bytes : byLastOffset.values()) {

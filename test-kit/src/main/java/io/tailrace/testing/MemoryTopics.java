@@ -20,14 +20,14 @@ final class MemoryTopics {
 
     static final String CLUSTER_ID = "in-memory";
 
-    /** Where a transaction notes that it commits offsets of a group. Not a topic that clients see. */
+    /** The partition that a transaction adds when it commits offsets. Clients cannot see this topic. */
     static final TopicPartition GROUP_OFFSETS = new TopicPartition("__consumer_offsets", 0);
 
     private final Map<TopicPartition, MemoryPartition> logs = new HashMap<>();
     private ClusterImage image = ClusterImage.empty(CLUSTER_ID);
     private long lastId;
 
-    /** What the machines of groups read. A new object for each change. */
+    /** Returns the metadata for the group machines. Each change creates a new image. */
     ClusterImage image() {
         return image;
     }
@@ -42,7 +42,7 @@ final class MemoryTopics {
         return logs.get(new TopicPartition(topic, partition));
     }
 
-    /** The partitions of a topic in their order; none if there is no such topic. */
+    /** Returns the partitions of a topic in order, or an empty list if the topic does not exist. */
     List<MemoryPartition> logs(String topic) {
         List<MemoryPartition> all = new ArrayList<>();
         for (MemoryPartition log = log(topic, 0); log != null; log = log(topic, all.size())) {
@@ -61,7 +61,7 @@ final class MemoryTopics {
             logs.computeIfAbsent(new TopicPartition(name, index), added -> new MemoryPartition())
                     .configure(config);
         }
-        // Numbered, so that two runs of a test have the same ids.
+        // Ids are sequential, so that each run of a test gets the same ones.
         Uuid id = before == null ? new Uuid(1, ++lastId) : before.id();
         TopicImage topic = new TopicImage(name, id, all, configs);
         Map<String, TopicImage> topics = new TreeMap<>(image.topics());

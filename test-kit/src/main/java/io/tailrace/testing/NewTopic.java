@@ -8,14 +8,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * On a parameter of type {@code String}: {@link TailraceExtension} creates a topic and passes its name. Each test has a
- * topic of its own, so that tests can share a node.
+ * Marks a {@code String} parameter for which {@link TailraceExtension} creates a topic and passes its name. Each test
+ * gets its own topic, so that tests can share a node.
  */
 @Documented
 @Target(ElementType.PARAMETER)
 @Retention(RetentionPolicy.RUNTIME)
 public @interface NewTopic {
 
-    /** How many partitions the topic has. */
+    /** The number of partitions. */
     int partitions() default 1;
 }

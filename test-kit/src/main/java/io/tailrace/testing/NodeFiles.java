@@ -51,7 +51,7 @@ final class NodeFiles {
         try (JarFile jar = packed.getJarFile()) {
             JarEntry main = jar.getJarEntry(FOLDER + MAIN_JAR);
             Path source = Path.of(jar.getName());
-            // A snapshot changes without a change of its name.
+            // The checksum distinguishes builds of a snapshot, which have the same name.
             String version = Long.toHexString(main.getCrc()) + "-" + Long.toHexString(Files.size(source));
             Path home = cache().resolve("node-" + version);
             if (Files.notExists(home)) {
@@ -64,7 +64,7 @@ final class NodeFiles {
         }
     }
 
-    /** Another program may have done the same meanwhile. */
+    /** Moves the unpacked files into place, unless another JVM has done so meanwhile. */
     private static void publish(Path fresh, Path home) throws IOException {
         try {
             Files.move(fresh, home, StandardCopyOption.ATOMIC_MOVE);

@@ -44,7 +44,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Answers requests that write and read records. */
+/** Handles the requests that write, read and delete records. */
 final class RecordAnswers {
 
     private final BrokerLock broker;
@@ -57,7 +57,7 @@ final class RecordAnswers {
         this.topics = topics;
         this.transactions = transactions;
         this.faults = faults;
-        // Up to the last version that names topics, and has one producer epoch for all transactions.
+        // Later versions use topic ids, or a new producer epoch for each transaction.
         apis.add(ApiKeys.PRODUCE, 3, 11, this::produce);
         apis.add(ApiKeys.FETCH, 4, 12, this::fetch);
         apis.add(ApiKeys.LIST_OFFSETS, 1, 7, this::offsets);
@@ -118,7 +118,7 @@ final class RecordAnswers {
         return Appended.rejected(error, error.message());
     }
 
-    /** Answers when there is enough, or when the client's time is over. */
+    /** Responds when the minimum number of bytes is available, or after the request's maximum wait. */
     private FetchResponseData fetch(Caller caller, FetchRequestData request) throws InterruptedException {
         long nanosLeft = TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
         while (true) {
@@ -131,7 +131,10 @@ final class RecordAnswers {
         }
     }
 
-    /** @return the bytes of all records, or the greatest number if the client has to know of an error */
+    /**
+     * Fills the response. Returns the size of its records, or {@code Integer.MAX_VALUE} after an error, which must not
+     * wait.
+     */
     private int read(FetchRequestData request, FetchResponseData response) {
         int bytes = 0;
         boolean isRefused = false;

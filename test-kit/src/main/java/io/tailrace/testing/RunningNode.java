@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real node for tests, in a process of its own, so that it shares no library with the application. It has free ports
- * that only this machine reaches, and a temporary folder for its data, which {@link #close} deletes.
+ * A real node for tests. It runs in its own process, so that it shares no library with the application. It listens on
+ * free ports of the loopback address, and stores its data in a temporary folder, which {@link #close} deletes.
  *
- * <p>The node comes from the artifact {@code tailrace-test-node}, which has to be on the class path of the tests. In
- * tests with JUnit, {@link TailraceExtension} starts and stops it.
+ * <p>The node comes from the artifact {@code tailrace-test-node}, which must be on the test class path. With JUnit,
+ * {@link TailraceExtension} starts and stops it.
  */
 public final class RunningNode implements AutoCloseable {
 
@@ -58,9 +58,9 @@ public final class RunningNode implements AutoCloseable {
     }
 
     /**
-     * As {@link #start()}, with settings of the broker, such as {@code num.partitions}.
+     * Like {@link #start()}, with broker settings such as {@code num.partitions}.
      *
-     * @throws IllegalStateException if the node does not start; the message has what it printed
+     * @throws IllegalStateException if the node does not start; the message has its last output
      */
     public static RunningNode start(Map<String, String> settings) {
         try {
@@ -83,7 +83,7 @@ public final class RunningNode implements AutoCloseable {
         }
     }
 
-    /** The node runs without the C2 compiler, which would not pay off during a test. */
+    /** Builds the command line. It disables the C2 compiler, which would not pay off during a test. */
     private static List<String> command(Path home, Map<String, String> settings) {
         List<String> command = new ArrayList<>(List.of(
                 NodeJava.home().resolve("bin").resolve("java").toString(),
@@ -147,12 +147,12 @@ public final class RunningNode implements AutoCloseable {
         }
     }
 
-    /** For {@code bootstrap.servers}: host and port. */
+    /** Returns the host and port, for {@code bootstrap.servers}. */
     public String address() {
         return started.join().address();
     }
 
-    /** The address of the gateway and the console, as {@code http://localhost:41234/}. */
+    /** Returns the URL of the gateway and the console, such as {@code http://localhost:41234/}. */
     public String web() {
         return started.join().web();
     }
@@ -169,7 +169,7 @@ public final class RunningNode implements AutoCloseable {
         end();
     }
 
-    /** The data is not needed any more, so that nothing has to be saved. */
+    /** Kills the node and deletes its data. A clean shutdown would only save data that nothing reads again. */
     private void end() {
         process.destroyForcibly();
         try {

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * {@link InMemoryBroker} among its parameters, and else to the node. Other extensions, such as {@code VertxExtension},
  * work beside this one.
  */
-@SuppressWarnings("deprecation") // of what JUnit 5 has in place of newer methods
+@SuppressWarnings("deprecation") // JUnit 5 lacks the replacements of the deprecated methods
 public final class TailraceExtension implements ParameterResolver {
 
     private static final Namespace NAMESPACE = Namespace.create(TailraceExtension.class);
@@ -88,7 +88,7 @@ public final class TailraceExtension implements ParameterResolver {
         return name;
     }
 
-    /** Readable in the console and in logs; numbered, as tests share a node. */
+    /** Names the topic after the test, for the console and the logs. A counter makes it unique on the shared node. */
     private static String topicName(Parameter parameter) {
         String test = parameter.getDeclaringExecutable().getName().toLowerCase(Locale.ROOT);
         return test.replaceAll("[^a-z0-9._-]", "-") + "-" + TOPICS.incrementAndGet();
@@ -137,7 +137,7 @@ public final class TailraceExtension implements ParameterResolver {
         Closing<T> make();
     }
 
-    /** One for all test classes. */
+    /** Returns a value that all test classes share. */
     private static <T> T shared(ExtensionContext context, Class<T> type, Maker<T> maker) {
         return kept(context.getRoot(), type, type, maker);
     }

@@ -13,7 +13,7 @@ final class TemporaryFiles {
 
     private TemporaryFiles() {}
 
-    /** Deletes a folder with all that is in it. */
+    /** Deletes a folder recursively. */
     static void delete(Path folder) throws IOException {
         List<Path> all;
         try (Stream<Path> found = Files.walk(folder)) {

@@ -17,8 +17,8 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A member of a group that a test lets join with {@link InMemoryBroker#join}. It takes partitions away from the
- * application's members, reads nothing, and gives them back when it leaves.
+ * A group member that a test adds with {@link InMemoryBroker#join}. It takes partitions from the application's members,
+ * reads nothing, and gives them back when it leaves.
  */
 public final class TestMember implements AutoCloseable {
 
@@ -53,7 +53,7 @@ public final class TestMember implements AutoCloseable {
         this.onLeave = () -> onLeave.accept(this);
     }
 
-    /** Sends heartbeats until the group has nothing new for this member. With the broker's lock. */
+    /** Sends heartbeats until its epoch and assignment are stable. The caller must hold the broker's lock. */
     void report() {
         boolean isNew = true;
         while (isNew && isMember) {
@@ -105,7 +105,7 @@ public final class TestMember implements AutoCloseable {
         return owned;
     }
 
-    /** The partitions that this member has now. */
+    /** Returns the partitions that this member currently owns. */
     public Set<TopicPartition> partitions() {
         return broker.locked(() -> {
             Set<TopicPartition> all = new HashSet<>();
@@ -120,10 +120,10 @@ public final class TestMember implements AutoCloseable {
     }
 
     /**
-     * Waits until the application's members have given up enough partitions. They first finish the records that they
-     * work on.
+     * Waits until this member owns enough partitions. The application's members first finish the records that they are
+     * processing.
      *
-     * @param count of partitions that this member has then, at least
+     * @param count the minimum number of partitions
      * @throws AssertionError after 20 seconds
      */
     public Set<TopicPartition> awaitPartitions(int count) {
@@ -146,7 +146,7 @@ public final class TestMember implements AutoCloseable {
         });
     }
 
-    /** As {@link #leave()}. */
+    /** Calls {@link #leave()}. */
     @Override
     public void close() {
         leave();

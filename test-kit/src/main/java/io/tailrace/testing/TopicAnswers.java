@@ -47,14 +47,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
-/** Answers requests about the broker and its topics. */
+/** Handles the requests for metadata, topics and their settings. */
 final class TopicAnswers {
 
     private static final int DEFAULT_PARTITIONS = 1;
     private static final byte SET_VALUE = 0;
     private static final byte DELETE_VALUE = 1;
 
-    /** Where clients find the broker. */
+    /** The advertised address of the broker. */
     record Address(String host, int port) {}
 
     private final MemoryTopics topics;

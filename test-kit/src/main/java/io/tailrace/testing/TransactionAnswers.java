@@ -42,7 +42,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** Answers requests about producers and their transactions, and writes the markers that end transactions. */
+/** Handles the requests for producer ids and transactions, and writes the transaction markers. */
 final class TransactionAnswers {
 
     private static final TransactionRules RULES =
@@ -62,7 +62,7 @@ final class TransactionAnswers {
         this.coordinator = new MemoryCoordinator<>(
                 broker, TransactionRecords.codec(), journal -> new TransactionMachine(RULES, journal));
         apis.add(ApiKeys.INIT_PRODUCER_ID, 0, 5, this::begin);
-        // Up to the last versions in which a producer has one epoch for all its transactions.
+        // Later versions use a new producer epoch for each transaction.
         apis.add(ApiKeys.ADD_PARTITIONS_TO_TXN, 0, 3, this::addPartitions);
         apis.add(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, this::addOffsets);
         apis.add(ApiKeys.END_TXN, 0, 4, this::end);
@@ -143,7 +143,7 @@ final class TransactionAnswers {
                 error -> error);
     }
 
-    /** Whether what a producer sends belongs to its open transaction. */
+    /** Checks that a producer's partitions belong to its open transaction. */
     Errors verify(TransactionRequest.Verify verify) throws InterruptedException {
         return coordinator.ask(verify, Done.class, Done::error, error -> error);
     }
@@ -198,7 +198,7 @@ final class TransactionAnswers {
                 .setTransactionStartTimeMs(transaction.startMs());
     }
 
-    /** Waits for transactions that end, writes their markers, and begins again. */
+    /** Writes the markers of transactions as they end. Each response submits the request again. */
     private void takeEnding() {
         coordinator.request(new TransactionRequest.TakeEnding(Set.of()), answer -> {
             if (answer instanceof Ending ending) {

@@ -16,20 +16,20 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.concurrent.Queues;
 
-/** The receiver on the reactive client. */
+/** Implements {@link KafkaReceiver} with the reactive client. */
 final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
 
     private static final Duration SHORTLY = Duration.ofMillis(5);
 
-    /** For a stream that has ended, to commit and to leave its group. */
+    /** The time that an ended stream has to commit and to leave its group. */
     private static final Duration LEAVE = Duration.ofSeconds(10);
 
-    /** Null if each stream has one of its own. */
+    /** Null if each stream creates its own client. */
     private final @Nullable TailraceClient client;
 
     private final ReceiverOptions<K, V> options;
 
-    /** The one that was opened last; null if it has ended. */
+    /** The most recently opened stream; null once it has ended. */
     private volatile @Nullable OpenStream last;
 
     GroupReceiver(@Nullable TailraceClient client, ReceiverOptions<K, V> options) {
@@ -78,7 +78,7 @@ final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
             throw new IllegalArgumentException(
                     "receiveExactlyOnce takes what KafkaSender.transactionManager() returns, not " + transactions);
         }
-        Mono<Void> leftOpen = mine.begin().then(mine.commit()); // members wait for the offsets in it
+        Mono<Void> leftOpen = mine.begin().then(mine.commit()); // aborts a transaction that a previous instance left open, whose offsets would block the group
         return leftOpen.thenMany(scheduled(deliveries(), prefetch))
                 .bufferTimeout(options.together(), SHORTLY, true)
                 .concatMap(

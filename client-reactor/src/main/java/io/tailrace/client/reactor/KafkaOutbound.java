@@ -7,7 +7,10 @@ import org.reactivestreams.Subscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Streams that a {@link KafkaSender} writes one after the other. Nothing happens before this or {@link #then()} is subscribed. */
+/**
+ * A chain of streams that a {@link KafkaSender} writes in sequence. Nothing happens until the chain or {@link #then()}
+ * is subscribed.
+ */
 public final class KafkaOutbound<K, V> implements Publisher<Void> {
 
     private final KafkaSender<K, V> sender;
@@ -22,7 +25,7 @@ public final class KafkaOutbound<K, V> implements Publisher<Void> {
         return then(sender.send(anonymous(records)).then());
     }
 
-    /** Each inner stream in a transaction of its own. */
+    /** Appends streams to the chain, each in its own transaction. */
     public KafkaOutbound<K, V> sendTransactionally(
             Publisher<? extends Publisher<? extends ProducerRecord<K, V>>> batches) {
         return then(sender.sendTransactionally(Flux.from(batches).map(KafkaOutbound::anonymous))
@@ -34,12 +37,12 @@ public final class KafkaOutbound<K, V> implements Publisher<Void> {
         return Flux.from(records).map(record -> SenderRecord.create(record, null));
     }
 
-    /** Goes on with other work when all before it is written. */
+    /** Appends other work, which starts when all earlier records are written. */
     public KafkaOutbound<K, V> then(Publisher<Void> next) {
         return new KafkaOutbound<>(sender, written.thenMany(next).then());
     }
 
-    /** Completes when all is written. */
+    /** Returns a {@code Mono} that completes when the whole chain has finished. */
     public Mono<Void> then() {
         return written;
     }

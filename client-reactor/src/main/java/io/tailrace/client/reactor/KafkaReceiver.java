@@ -10,8 +10,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Reads records as a member of a group, as fast as the subscriber requests them. They arrive on an event loop that must not be
- * blocked; use {@code publishOn} to leave it. Cancel the stream to stop.
+ * Reads records as a member of a group, as fast as the subscriber requests them. Records arrive on an event loop, which
+ * must not be blocked; use {@code publishOn} for blocking work. Cancel the stream to stop.
  *
  * <pre>{@code
  * KafkaReceiver.create(options.subscription(List.of("orders")))
@@ -22,51 +22,69 @@ import reactor.core.publisher.Mono;
  */
 public interface KafkaReceiver<K, V> {
 
-    /** All receivers and senders that are made so share a Vert.x, with a thread for each core. The connections of a stream end with it. */
+    /**
+     * Creates a receiver. Receivers and senders without a client share one Vert.x instance. Each stream has its own
+     * connections, which close when it ends.
+     */
     static <K, V> KafkaReceiver<K, V> create(ReceiverOptions<K, V> options) {
-        options.properties().options(); // says at once what is wrong with them
+        options.properties().options(); // validates the properties now, not at the first subscription
         return new GroupReceiver<>(null, options);
     }
 
-    /** With the client of a program that has one. */
+    /** Creates a receiver that uses the application's client. */
     static <K, V> KafkaReceiver<K, V> create(TailraceClient client, ReceiverOptions<K, V> options) {
         return new GroupReceiver<>(client, options);
     }
 
-    /** Each record is to be acknowledged. */
+    /** Returns a stream of records. The application must acknowledge each of them. */
     default Flux<ReceiverRecord<K, V>> receive() {
         return receive(null);
     }
 
-    /** @param prefetch records that wait where {@link ReceiverOptions#schedulerSupplier} says; null for Reactor's default */
+    /**
+     * Like {@link #receive()}, with a prefetch.
+     *
+     * @param prefetch the number of records to queue for the {@linkplain ReceiverOptions#schedulerSupplier scheduler};
+     *     null for Reactor's default
+     */
     Flux<ReceiverRecord<K, V>> receive(@Nullable Integer prefetch);
 
-    /** Inner streams of up to {@code max.poll.records} records (500), those that come within some milliseconds. Each record is to be acknowledged. */
+    /**
+     * Returns a stream of batches. A batch has the records that arrive within a few milliseconds, up to {@code
+     * max.poll.records} (default 500). The application must acknowledge each record.
+     */
     default Flux<Flux<ReceiverRecord<K, V>>> receiveBatch() {
         return receiveBatch(null);
     }
 
-    /** As {@link #receiveBatch()}, with the prefetch of {@link #receive(Integer)}. */
+    /** Like {@link #receiveBatch()}, with the prefetch of {@link #receive(Integer)}. */
     Flux<Flux<ReceiverRecord<K, V>>> receiveBatch(@Nullable Integer prefetch);
 
-    /** Each inner stream is acknowledged when it has been read: {@code receiveAutoAck().concatMap(records -> records)}. */
+    /**
+     * Returns inner streams that acknowledge their records when they complete: {@code
+     * receiveAutoAck().concatMap(records -> records)}.
+     */
     default Flux<Flux<ConsumerRecord<K, V>>> receiveAutoAck() {
         return receiveAutoAck(null);
     }
 
-    /** As {@link #receiveAutoAck()}, with the prefetch of {@link #receive(Integer)}. */
+    /** Like {@link #receiveAutoAck()}, with the prefetch of {@link #receive(Integer)}. */
     Flux<Flux<ConsumerRecord<K, V>>> receiveAutoAck(@Nullable Integer prefetch);
 
-    /** Each record is committed before it comes: none comes twice, and those that are not dealt with are lost. */
+    /**
+     * Commits each record before it is delivered. No record is delivered twice, and a record whose processing fails is
+     * lost.
+     */
     default Flux<ConsumerRecord<K, V>> receiveAtmostOnce() {
         return receiveAtmostOnce(null);
     }
 
-    /** As {@link #receiveAtmostOnce()}, with the prefetch of {@link #receive(Integer)}. */
+    /** Like {@link #receiveAtmostOnce()}, with the prefetch of {@link #receive(Integer)}. */
     Flux<ConsumerRecord<K, V>> receiveAtmostOnce(@Nullable Integer prefetch);
 
     /**
-     * Begins a transaction for each inner stream. When that has been read its records are acknowledged as part of the transaction, which the program commits, or aborts:
+     * Begins a transaction for each inner stream, and adds its offsets to the transaction when it completes. The
+     * application then commits or aborts:
      *
      * <pre>{@code
      * receiver.receiveExactlyOnce(sender.transactionManager())
@@ -75,20 +93,23 @@ public interface KafkaReceiver<K, V> {
      *         .onErrorResume(failure -> sender.transactionManager().abort().then(Mono.error(failure)))
      * }</pre>
      *
-     * <p>An inner stream has up to {@code max.poll.records} records (500), those that come within some milliseconds. After a failure subscribe again, as with {@code retry}: the records come again. To cancel the stream aborts what is open.
+     * <p>An inner stream has the records that arrive within a few milliseconds, up to {@code max.poll.records} (default
+     * 500). After a failure, subscribe again, for example with {@code retry}; uncommitted records are then delivered
+     * again. Cancelling the stream aborts the open transaction.
      *
-     * @param transactions of a {@link KafkaSender}
+     * @param transactions the result of {@link KafkaSender#transactionManager}
      */
     default Flux<Flux<ConsumerRecord<K, V>>> receiveExactlyOnce(TransactionManager transactions) {
         return receiveExactlyOnce(transactions, null);
     }
 
-    /** As {@link #receiveExactlyOnce(TransactionManager)}, with the prefetch of {@link #receive(Integer)}. */
+    /** Like {@link #receiveExactlyOnce(TransactionManager)}, with the prefetch of {@link #receive(Integer)}. */
     Flux<Flux<ConsumerRecord<K, V>>> receiveExactlyOnce(TransactionManager transactions, @Nullable Integer prefetch);
 
     /**
-     * Lets a program ask and steer the stream that was opened last, with the methods of Kafka's own consumer that Reactor Kafka allows, but {@code offsetsForTimes}. They block, so the function runs on Reactor's {@code
-     * boundedElastic} scheduler.
+     * Calls the function with a view of the most recently opened stream as Kafka's {@code Consumer}. The view supports
+     * the methods that Reactor Kafka allows, except {@code offsetsForTimes}. They block, so the function runs on
+     * Reactor's {@code boundedElastic} scheduler.
      *
      * @return fails with an {@link IllegalStateException} if no stream is open
      */

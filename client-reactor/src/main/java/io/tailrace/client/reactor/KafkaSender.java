@@ -10,40 +10,45 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Writes records, each once and in order. Results arrive on an event loop that must not be blocked. */
+/** Writes records, each once and in order. Results arrive on an event loop, which must not be blocked. */
 public interface KafkaSender<K, V> {
 
-    /** As {@link KafkaReceiver#create(ReceiverOptions)}. */
+    /** Creates a sender with its own client. Senders and receivers without a client share one Vert.x instance. */
     static <K, V> KafkaSender<K, V> create(SenderOptions<K, V> options) {
         ClientOptions settings = options.properties().options();
         Supplier<TailraceClient> factory = () -> SharedVertx.client(settings);
         return new RecordSender<>(new SenderClient<>(factory.get(), factory, options), options);
     }
 
-    /** With the client of a program that has one. */
+    /** Creates a sender that uses the application's client. */
     static <K, V> KafkaSender<K, V> create(TailraceClient client, SenderOptions<K, V> options) {
         return new RecordSender<>(new SenderClient<>(client, null, options), options);
     }
 
-    /** Takes as many records as brokers do. Results come when records are written, those of different partitions in any order. */
+    /**
+     * Sends the records with back-pressure, and emits a result for each. Results of different partitions may arrive in
+     * any order.
+     */
     <T> Flux<SenderResult<T>> send(Publisher<? extends SenderRecord<K, V, T>> records);
 
     /**
-     * Sends each inner stream in a transaction of its own, one after the other. Its results come when it is committed.
+     * Sends each inner stream in its own transaction, one after the other. Its results are emitted after the commit.
      *
      * @return fails with the first transaction that cannot be committed, which is aborted
      */
     <T> Flux<Flux<SenderResult<T>>> sendTransactionally(
             Publisher<? extends Publisher<? extends SenderRecord<K, V, T>>> batches);
 
-    /** For streams of records without results. */
+    /** Returns an empty chain, for sends whose individual results are not needed. */
     KafkaOutbound<K, V> createOutbound();
 
-    /** For transactions that also write something else, or acknowledge what was read. */
+    /** Returns the manager for explicit transactions, which may span several sends and consumed offsets. */
     TransactionManager transactionManager();
 
     /**
-     * Lets a program call {@code partitionsFor}, {@code metrics} and {@code sendOffsetsToTransaction} of Kafka's own producer. They block, so the function runs on Reactor's {@code boundedElastic} scheduler.
+     * Calls the function with a view of this sender as Kafka's {@code Producer}. The view supports {@code
+     * partitionsFor}, {@code metrics} and {@code sendOffsetsToTransaction}. They block, so the function runs on
+     * Reactor's {@code boundedElastic} scheduler.
      */
     <T> Mono<T> doOnProducer(Function<Producer<K, V>, ? extends T> function);
 

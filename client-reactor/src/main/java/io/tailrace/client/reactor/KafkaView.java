@@ -10,13 +10,16 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
 import org.jspecify.annotations.Nullable;
 
-/** The reactive client as an interface of Kafka's own: for programs that ask or steer it inside of {@code doOnConsumer} and {@code doOnProducer}, and for listeners. Its methods block. */
+/**
+ * Presents the reactive client as Kafka's {@code Consumer} or {@code Producer}, for {@code doOnConsumer}, {@code
+ * doOnProducer} and listeners. The methods of a view block.
+ */
 final class KafkaView {
 
-    /** What a method returns. */
+    /** Implements the methods of a view by name. */
     interface Answers {
 
-        /** @throws UnsupportedOperationException if it has no such method */
+        /** @throws UnsupportedOperationException if the view does not support the method */
         @Nullable
         Object to(String method, List<?> arguments);
     }
@@ -25,7 +28,9 @@ final class KafkaView {
 
     private KafkaView() {}
 
-    /** A proxy, as each version of kafka-clients has other methods in these interfaces. */
+    /**
+     * Creates a view. It is a proxy, because the methods of these interfaces differ between versions of kafka-clients.
+     */
     static <T> T of(Class<T> type, Answers answers) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> switch (method.getName()) {

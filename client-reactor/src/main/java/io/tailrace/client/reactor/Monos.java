@@ -4,7 +4,7 @@ package io.tailrace.client.reactor;
 import io.smallrye.mutiny.Uni;
 import reactor.core.publisher.Mono;
 
-/** What the reactive client returns, for programs that have Reactor. */
+/** Adapts Mutiny's {@code Uni} to Reactor's {@code Mono}. */
 final class Monos {
 
     private Monos() {}

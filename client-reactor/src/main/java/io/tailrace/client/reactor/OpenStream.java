@@ -25,7 +25,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** A stream of a receiver, as programs see it that ask or steer it. */
+/** An open stream of a receiver, and its view as Kafka's {@code Consumer}. */
 final class OpenStream {
 
     private static final Set<OpenStream> ALL = ConcurrentHashMap.newKeySet();
@@ -50,8 +50,11 @@ final class OpenStream {
         ALL.remove(this);
     }
 
-    /** By what brokers know a member of the group that this program has: only members may commit for a group that has some. */
-    @SuppressWarnings("removal") // Kafka has no other way to name a group
+    /**
+     * Returns the metadata of any member of the group in this JVM, because a group with members accepts offsets only
+     * from them.
+     */
+    @SuppressWarnings("removal") // Kafka has no other way to create group metadata
     static Uni<ConsumerGroupMetadata> member(String group) {
         ConsumerGroupMetadata none = new ConsumerGroupMetadata(group);
         return ALL.stream()
@@ -65,7 +68,7 @@ final class OpenStream {
         return steering;
     }
 
-    @SuppressWarnings("unchecked") // no method of the view has keys or values
+    @SuppressWarnings("unchecked") // no supported method uses the key or value type
     <K, V> Consumer<K, V> asConsumer() {
         return KafkaView.of(Consumer.class, this::answer);
     }
@@ -110,7 +113,7 @@ final class OpenStream {
                 await(client.admin().topics()).stream()
                         .collect(Collectors.toMap(topic -> topic, topic -> KafkaView.partitions(client, topic)));
             case "groupMetadata" -> await(steering.group());
-            case "metrics" -> Map.of(); // Vert.x has them
+            case "metrics" -> Map.of(); // the client reports its metrics through Vert.x
             default -> throw KafkaView.unsupported(method);
         };
     }
@@ -145,7 +148,7 @@ final class OpenStream {
                 .findAny();
     }
 
-    /** With null for a partition in which the group has committed nothing, as Kafka's consumer returns it. */
+    /** Returns the committed offsets, with null for a partition without one, as Kafka's consumer does. */
     private Map<TopicPartition, @Nullable OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
         Map<TopicPartition, Long> all = await(client.admin().committed(group));
         Map<TopicPartition, @Nullable OffsetAndMetadata> committed = new HashMap<>();

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 
-/** What a program wants to know of the partitions that its streams get and give back. Immutable. */
+/** The application's listeners for assigned and revoked partitions. Immutable. */
 record PartitionListeners(
         List<Consumer<Collection<ReceiverPartition>>> assigned, List<Consumer<Collection<ReceiverPartition>>> revoked) {
 
@@ -31,7 +31,7 @@ record PartitionListeners(
         return List.copyOf(more);
     }
 
-    /** For one stream, which the listeners may steer. */
+    /** Attaches the listeners to one stream's membership. */
     Membership listen(Membership membership, Steering steering) {
         Set<TopicPartition> before = new HashSet<>();
         return membership.steeredBy(steering).onPartitions(now -> {
@@ -42,7 +42,7 @@ record PartitionListeners(
         });
     }
 
-    /** Of those partitions that only the first set has. */
+    /** Calls the listeners with the partitions that only the first set has, if there are any. */
     private static void callListener(
             List<Consumer<Collection<ReceiverPartition>>> listeners,
             Set<TopicPartition> some,

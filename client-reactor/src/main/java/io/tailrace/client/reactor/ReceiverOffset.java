@@ -4,20 +4,25 @@ package io.tailrace.client.reactor;
 import org.apache.kafka.common.TopicPartition;
 import reactor.core.publisher.Mono;
 
-/** Where a record is, and that it has been dealt with. */
+/** The position of a received record, and the methods that acknowledge it. */
 public interface ReceiverOffset {
 
     TopicPartition topicPartition();
 
     long offset();
 
-    /** In any order and from any thread: committed is, about each second, the longest run without a gap. */
+    /**
+     * Marks the record as processed, in any order and from any thread. About once a second, the receiver commits up to
+     * the first unacknowledged record.
+     */
     void acknowledge();
 
     /**
-     * As {@link #acknowledge}, and commits at once.
+     * Acknowledges the record and commits at once.
      *
-     * @return completes when the group knows. Fails with {@link org.apache.kafka.clients.consumer.CommitFailedException} if the partition is another receiver's by now: the record comes again
+     * @return completes when the coordinator has stored the offset. Fails with a {@link
+     *     org.apache.kafka.clients.consumer.CommitFailedException} if the partition has moved to another receiver,
+     *     which gets the record again
      */
     Mono<Void> commit();
 }

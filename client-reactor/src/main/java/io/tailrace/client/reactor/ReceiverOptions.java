@@ -18,13 +18,13 @@ import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
-/** What a {@link KafkaReceiver} reads, and how. Each method returns changed options and leaves these as they are. */
+/** The options of a {@link KafkaReceiver}. Immutable: each setter returns a changed copy. */
 public final class ReceiverOptions<K, V> {
 
-    /** Learns of the streams that receivers open and end. */
+    /** Is notified when a receiver opens or ends a stream. */
     public interface ConsumerListener {
 
-        /** @param consumer with the methods of {@link KafkaReceiver#doOnConsumer}, and no metrics */
+        /** @param consumer the view that {@link KafkaReceiver#doOnConsumer} describes; it has no metrics */
         default void consumerAdded(String id, org.apache.kafka.clients.consumer.Consumer<?, ?> consumer) {}
 
         default void consumerRemoved(String id, org.apache.kafka.clients.consumer.Consumer<?, ?> consumer) {}
@@ -62,12 +62,12 @@ public final class ReceiverOptions<K, V> {
         return copy;
     }
 
-    /** With properties of Kafka's consumer. */
+    /** Creates options from the properties of Kafka's consumer. */
     public static <K, V> ReceiverOptions<K, V> create(Map<String, Object> properties) {
         return new ReceiverOptions<>(properties);
     }
 
-    /** As {@link #create(Map)}. */
+    /** Like {@link #create(Map)}. */
     public static <K, V> ReceiverOptions<K, V> create(Properties properties) {
         Map<String, Object> all = new HashMap<>();
         properties.forEach((name, value) -> all.put(name.toString(), value));
@@ -94,12 +94,15 @@ public final class ReceiverOptions<K, V> {
         return with(copy -> copy.read(List.copyOf(some), null, List.of()));
     }
 
-    /** Topics of which the whole name matches. */
+    /** Subscribes to all topics whose whole name matches the pattern. */
     public ReceiverOptions<K, V> subscription(Pattern matching) {
         return with(copy -> copy.read(List.of(), matching, List.of()));
     }
 
-    /** These partitions alone, whatever other receivers read. The group stores offsets, and must have no members. */
+    /**
+     * Reads exactly these partitions, without joining the group. The group only stores the offsets, and must have no
+     * members.
+     */
     public ReceiverOptions<K, V> assignment(Collection<TopicPartition> some) {
         return with(copy -> copy.read(List.of(), null, List.copyOf(some)));
     }
@@ -110,12 +113,14 @@ public final class ReceiverOptions<K, V> {
         partitions = chosen;
     }
 
-    /** Calls back with the partitions that a stream gets, on the Vert.x context that subscribes or an event loop. */
+    /**
+     * Adds a listener for newly assigned partitions. It runs on the subscriber's Vert.x context, or on an event loop.
+     */
     public ReceiverOptions<K, V> addAssignListener(Consumer<Collection<ReceiverPartition>> listener) {
         return with(copy -> copy.listeners = listeners.withAssigned(listener));
     }
 
-    /** Calls back with the partitions that a stream has given back. What it had acknowledged by then is committed. */
+    /** Adds a listener for revoked partitions. It runs after the final commit of their acknowledged records. */
     public ReceiverOptions<K, V> addRevokeListener(Consumer<Collection<ReceiverPartition>> listener) {
         return with(copy -> copy.listeners = listeners.withRevoked(listener));
     }
@@ -128,27 +133,33 @@ public final class ReceiverOptions<K, V> {
         return with(copy -> copy.listeners = new PartitionListeners(listeners.assigned(), List.of()));
     }
 
-    /** @param listener null for none */
+    /** Sets the listener, or removes it if the argument is null. */
     public ReceiverOptions<K, V> consumerListener(@Nullable ConsumerListener listener) {
         return with(copy -> copy.consumerListener = listener == null ? SILENT : listener);
     }
 
-    /** Where records are received. Unless said, on an event loop, which is not to be blocked. */
+    /**
+     * Sets the scheduler on which records arrive. By default they arrive on an event loop, which must not be blocked.
+     */
     public ReceiverOptions<K, V> schedulerSupplier(Supplier<Scheduler> supplier) {
         return with(copy -> copy.scheduler = supplier);
     }
 
     /**
-     * Whether programs acknowledge each record.
+     * Selects whether an acknowledgement covers one record or all earlier records of its partition too.
      *
-     * @param records 0 if to acknowledge a record acknowledges all before it in its partition, as Reactor Kafka does by default: for programs that acknowledge the last of several. With any other number, and unless said,
-     *     records are acknowledged one by one, in any order
+     * @param records 0 to cover all earlier records, as Reactor Kafka does by default; use it if the application
+     *     acknowledges only the last of several. With any other value, and by default, each record is acknowledged
+     *     separately and in any order
      */
     public ReceiverOptions<K, V> maxDeferredCommits(int records) {
         return with(copy -> copy.acknowledgesAllBefore = records == 0);
     }
 
-    /** Without effect, as the next ones: what is acknowledged is committed about each second, and tried again until the group knows. */
+    /**
+     * Has no effect, like the seven setters below. The receiver commits about once a second, and retries until the
+     * commit succeeds.
+     */
     public ReceiverOptions<K, V> commitInterval(Duration interval) {
         return this;
     }
@@ -181,13 +192,13 @@ public final class ReceiverOptions<K, V> {
         return this;
     }
 
-    // What was chosen
+    // Getters
 
     public Map<String, Object> consumerProperties() {
         return new HashMap<>(properties);
     }
 
-    /** Null if it is not set, like the values of the methods below. */
+    /** Returns a property, or null if it is not set. The getters below also return null for unset values. */
     public @Nullable Object consumerProperty(String name) {
         return properties.get(name);
     }
@@ -216,12 +227,12 @@ public final class ReceiverOptions<K, V> {
         return partitions.isEmpty() ? null : partitions;
     }
 
-    /** The name of the streams in logs and quotas of brokers. */
+    /** Returns the id that identifies the streams in the brokers' logs and quotas. */
     public String clientId() {
         return properties.getOrDefault("client.id", "tailrace").toString();
     }
 
-    // What the receiver makes of it
+    // Used by the receiver
 
     @Nullable
     Supplier<Scheduler> scheduler() {
@@ -232,7 +243,7 @@ public final class ReceiverOptions<K, V> {
         return consumerListener;
     }
 
-    /** Records of one batch or transaction, at most. */
+    /** Returns the maximum number of records in a batch or transaction. */
     int together() {
         return Integer.parseInt(
                 properties.getOrDefault("max.poll.records", 500).toString().trim());
@@ -262,7 +273,7 @@ public final class ReceiverOptions<K, V> {
         return group;
     }
 
-    /** Of one stream. */
+    /** Returns the membership for one stream. */
     Membership membership(Steering steering) {
         return listeners.listen(properties().apply(membership()), steering);
     }

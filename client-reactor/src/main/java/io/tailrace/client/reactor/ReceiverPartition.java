@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A partition that is assigned to a stream of a {@link KafkaReceiver}. Seeking takes a moment, during which records from the old
+ * A partition that is assigned to a stream of a {@link KafkaReceiver}. Seeks are asynchronous, so records from the old
  * position may still arrive.
  */
 public final class ReceiverPartition {
@@ -41,7 +41,7 @@ public final class ReceiverPartition {
         run(steering.seek(partition, offset));
     }
 
-    /** To the first record of this time or later. */
+    /** Seeks to the first record with this timestamp or a later one. */
     public void seekToTimestamp(long timestamp) {
         run(steering.seek(partition, Start.at(Instant.ofEpochMilli(timestamp))));
     }

@@ -6,12 +6,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import reactor.core.publisher.Mono;
 
-/** A record that comes again, to this receiver or another of its group, unless it is acknowledged. */
+/** A received record. Unless it is acknowledged, the group delivers it again after a restart or a rebalance. */
 public final class ReceiverRecord<K, V> extends ConsumerRecord<K, V> {
 
     private final ReceiverOffset offset;
 
-    /** @param withAllBefore whether to acknowledge it acknowledges all before it in its partition */
+    /** @param withAllBefore true if an acknowledgement also covers all earlier records of the partition */
     ReceiverRecord(Delivery<K, V> delivery, boolean withAllBefore) {
         this(delivery.record(), delivery, withAllBefore);
     }
@@ -50,7 +50,7 @@ public final class ReceiverRecord<K, V> extends ConsumerRecord<K, V> {
         });
     }
 
-    /** For tests of programs, which may have an offset of their own. */
+    /** Creates a record with any implementation of the offset, for tests of applications. */
     public ReceiverRecord(ConsumerRecord<K, V> record, ReceiverOffset offset) {
         super(
                 record.topic(),

@@ -15,7 +15,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** The sender on the reactive client. */
+/** Implements {@link KafkaSender} with the reactive client. */
 final class RecordSender<K, V> implements KafkaSender<K, V> {
 
     private final SenderClient<K, V> client;
@@ -81,16 +81,16 @@ final class RecordSender<K, V> implements KafkaSender<K, V> {
         return Mono.<T>fromCallable(() -> function.apply(asProducer())).subscribeOn(Schedulers.boundedElastic());
     }
 
-    @SuppressWarnings("unchecked") // no method of the view has keys or values
+    @SuppressWarnings("unchecked") // no supported method uses the key or value type
     private Producer<K, V> asProducer() {
         return KafkaView.of(Producer.class, this::answer);
     }
 
-    @SuppressWarnings("unchecked") // as the interface has it
+    @SuppressWarnings("unchecked") // the arguments have the types that the interface declares
     private @Nullable Object answer(String method, List<?> arguments) {
         return switch (method) {
             case "partitionsFor" -> KafkaView.partitions(client.client(), (String) arguments.get(0));
-            case "metrics" -> Map.of(); // Vert.x has them
+            case "metrics" -> Map.of(); // the client reports its metrics through Vert.x
             case "sendOffsetsToTransaction" ->
                 transactions
                         .sendOffsets((Map<TopicPartition, OffsetAndMetadata>) arguments.get(0), (ConsumerGroupMetadata)

@@ -12,13 +12,13 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
-/** How a {@link KafkaSender} writes. Each method returns changed options and leaves these as they are. */
+/** The options of a {@link KafkaSender}. Immutable: each setter returns a changed copy. */
 public final class SenderOptions<K, V> {
 
-    /** Learns of the senders that are created and closed. */
+    /** Is notified when a sender is created or closed. */
     public interface ProducerListener {
 
-        /** @param producer with the methods of {@link KafkaSender#doOnProducer}, and no metrics */
+        /** @param producer the view that {@link KafkaSender#doOnProducer} describes; it has no metrics */
         default void producerAdded(String id, Producer<?, ?> producer) {}
 
         default void producerRemoved(String id, Producer<?, ?> producer) {}
@@ -52,12 +52,12 @@ public final class SenderOptions<K, V> {
         return copy;
     }
 
-    /** With properties of Kafka's producer. */
+    /** Creates options from the properties of Kafka's producer. */
     public static <K, V> SenderOptions<K, V> create(Map<String, Object> properties) {
         return new SenderOptions<>(properties);
     }
 
-    /** As {@link #create(Map)}. */
+    /** Like {@link #create(Map)}. */
     public static <K, V> SenderOptions<K, V> create(Properties properties) {
         Map<String, Object> all = new HashMap<>();
         properties.forEach((name, value) -> all.put(name.toString(), value));
@@ -80,38 +80,43 @@ public final class SenderOptions<K, V> {
         return with(copy -> copy.values = other);
     }
 
-    /** Records of one stream that are on their way; 256 unless said. */
+    /** Sets the maximum number of records in flight for each stream. The default is 256. */
     public SenderOptions<K, V> maxInFlight(int records) {
         return with(copy -> copy.maxInFlight = records);
     }
 
-    /** Whether the first record that cannot be written ends the stream, as it does unless said; else its result says why, and others go on. */
+    /**
+     * Sets whether the first failed record fails the stream, which is the default. Otherwise its result has the
+     * exception, and the stream continues.
+     */
     public SenderOptions<K, V> stopOnError(boolean stops) {
         return with(copy -> copy.stopOnError = stops);
     }
 
-    /** How long {@link KafkaSender#close} waits for records that are on their way; half a minute unless said. */
+    /** Sets how long {@link KafkaSender#close} waits for records in flight. The default is 30 seconds. */
     public SenderOptions<K, V> closeTimeout(Duration timeout) {
         return with(copy -> copy.closeTimeout = timeout);
     }
 
-    /** Where results are received. Unless said, on an event loop, which is not to be blocked. */
+    /**
+     * Sets the scheduler on which results arrive. By default they arrive on an event loop, which must not be blocked.
+     */
     public SenderOptions<K, V> scheduler(Scheduler other) {
         return with(copy -> copy.scheduler = other);
     }
 
-    /** @param listener null for none */
+    /** Sets the listener, or removes it if the argument is null. */
     public SenderOptions<K, V> producerListener(@Nullable ProducerListener listener) {
         return with(copy -> copy.producerListener = listener == null ? SILENT : listener);
     }
 
-    // What was chosen
+    // Getters
 
     public Map<String, Object> producerProperties() {
         return new HashMap<>(properties);
     }
 
-    /** Null if it is not set, like the values of the methods below. */
+    /** Returns a property, or null if it is not set. The getters below also return null for unset values. */
     public @Nullable Object producerProperty(String name) {
         return properties.get(name);
     }
@@ -128,7 +133,7 @@ public final class SenderOptions<K, V> {
         return properties.get("transactional.id") instanceof String id ? id : null;
     }
 
-    /** The name of the sender in logs and quotas of brokers. */
+    /** Returns the id that identifies the sender in the brokers' logs and quotas. */
     public String clientId() {
         return properties.getOrDefault("client.id", "tailrace").toString();
     }
@@ -145,7 +150,7 @@ public final class SenderOptions<K, V> {
         return closeTimeout;
     }
 
-    // What the sender makes of it
+    // Used by the sender
 
     @Nullable
     Scheduler scheduler() {

@@ -4,7 +4,7 @@ package io.tailrace.client.reactor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
-/** A record, and something by which its sender knows its result again. */
+/** A record with correlation metadata, by which the application matches it to its {@link SenderResult}. */
 public final class SenderRecord<K, V, T> extends ProducerRecord<K, V> {
 
     private final @Nullable T correlationMetadata;

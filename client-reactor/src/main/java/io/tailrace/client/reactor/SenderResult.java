@@ -5,10 +5,10 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a record.
+ * The outcome of sending a record.
  *
- * @param recordMetadata where it is; null if it could not be written
- * @param exception why; null if it was written
+ * @param recordMetadata the record's position; null if the send failed
+ * @param exception the failure; null if the record was written
  */
 public record SenderResult<T>(
         @Nullable RecordMetadata recordMetadata, @Nullable Exception exception, @Nullable T correlationMetadata) {}

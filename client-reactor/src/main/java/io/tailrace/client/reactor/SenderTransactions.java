@@ -21,16 +21,19 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** A transaction of the reactive client lasts as long as its work: here that is until the program commits or aborts. */
+/**
+ * Adapts explicit begin, commit and abort calls to {@link Producer#inTransaction}. The work that it passes there ends
+ * when the application commits or aborts.
+ */
 final class SenderTransactions<K, V> implements TransactionManager {
 
-    /** @param work completed to commit, failed to abort */
+    /** @param work completed to commit, and failed to abort */
     private record Open<K, V>(
             OpenTransaction<K, V> transaction, UniEmitter<? super Void> work, Sinks.Empty<Void> outcome) {}
 
     private final Supplier<Producer<K, V>> producer;
 
-    /** Until the program ends it, though it may have taken too long and be aborted by then. */
+    /** Set until the application ends the transaction, even if a timeout has already aborted it. */
     private final AtomicReference<@Nullable Open<K, V>> open = new AtomicReference<>();
 
     SenderTransactions(Supplier<Producer<K, V>> producer) {
@@ -88,7 +91,7 @@ final class SenderTransactions<K, V> implements TransactionManager {
         });
     }
 
-    /** In the transaction that is open, else by itself. */
+    /** Sends the record in the open transaction, or without a transaction if none is open. */
     Mono<RecordMetadata> send(ProducerRecord<K, V> record) {
         return Mono.defer(() -> {
             Open<K, V> mine = open.get();
@@ -117,7 +120,7 @@ final class SenderTransactions<K, V> implements TransactionManager {
         });
     }
 
-    /** As part of the open transaction. */
+    /** Acknowledges the record as part of the open transaction. */
     void acknowledge(Delivery<?, ?> delivery) {
         Open<K, V> mine = open.get();
         if (mine != null) {

@@ -7,7 +7,10 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import org.jspecify.annotations.Nullable;
 
-/** For programs that have no Vert.x: begins with the first client, and keeps no program from ending. */
+/**
+ * The Vert.x instance for applications that have none. It starts with the first client, and its daemon threads do not
+ * keep the JVM alive.
+ */
 final class SharedVertx {
 
     private static @Nullable Vertx vertx;

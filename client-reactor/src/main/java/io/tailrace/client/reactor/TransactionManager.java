@@ -16,27 +16,31 @@ import reactor.core.scheduler.Schedulers;
  */
 public interface TransactionManager {
 
-    /** Waits until the one before has ended. Each is to be ended; one that takes too long is aborted, and its commit fails. */
+    /**
+     * Begins a transaction after the previous one has ended. Every transaction must be committed or aborted. One that
+     * times out is aborted, and its commit fails.
+     */
     <T> Mono<T> begin();
 
     /**
-     * Commits offsets as part of the open transaction. {@link KafkaReceiver#receiveExactlyOnce} does so by itself.
+     * Commits offsets as part of the open transaction. {@link KafkaReceiver#receiveExactlyOnce} does this
+     * automatically.
      *
-     * @param offsets of the next record of each partition
-     * @param group of a receiver of this program, or one without members
+     * @param offsets the offset of the next record to read in each partition
+     * @param group the group of a receiver in this JVM, or a group without members
      */
     <T> Mono<T> sendOffsets(Map<TopicPartition, OffsetAndMetadata> offsets, String group);
 
-    /** As {@link #sendOffsets(Map, String)}, for a member of the group that another client has. */
+    /** Like {@link #sendOffsets(Map, String)}, for a group member of another client. */
     <T> Mono<T> sendOffsets(Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata member);
 
-    /** If it fails nothing of the transaction counts. */
+    /** Commits the open transaction. If the commit fails, the client aborts the transaction. */
     <T> Mono<T> commit();
 
-    /** Does nothing if no transaction is open, such as after a commit that has failed. */
+    /** Aborts the open transaction. Does nothing if there is none, for example after a failed commit. */
     <T> Mono<T> abort();
 
-    /** There is none to change to: call from wherever you are. */
+    /** Returns the immediate scheduler, because transactions need no particular thread. */
     default Scheduler scheduler() {
         return Schedulers.immediate();
     }

@@ -8,7 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** A cache for what never changes in a registry. Concurrent callers share one request, and failures are not kept. */
+/**
+ * A cache for the immutable entries of a registry. Concurrent callers share one request, and failures are not cached.
+ */
 final class LoadedOnce<V> {
 
     private static final int MAX_ENTRIES = 1_000;
@@ -22,7 +24,7 @@ final class LoadedOnce<V> {
         this.vertx = vertx;
     }
 
-    /** A known value arrives at once. Any other arrives on the subscriber's context. */
+    /** Returns a cached value at once. A loaded value arrives on the subscriber's context. */
     Uni<V> get(Object key, Supplier<Uni<V>> load) {
         return Uni.createFrom().deferred(() -> {
             CompletableFuture<V> entry = entry(key, load);

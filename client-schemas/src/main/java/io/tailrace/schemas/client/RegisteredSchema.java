@@ -23,13 +23,17 @@ public record RegisteredSchema(int id, ParsedSchema schema, List<Integer> messag
         return new RegisteredSchema(id, schema, schema.messageIndex(name));
     }
 
-    /** Writes JSON in the schema's format. A text that does not match fails its send, with the name of the field. */
+    /**
+     * Returns a serializer that encodes JSON in the schema's format. If a value does not match, its send fails with the
+     * name of the field.
+     */
     public Serializer<String> jsonSerializer() {
         return serializer(json -> schema.fromJson(json, messageIndex));
     }
 
     /**
-     * Writes payloads that the program encodes, for example with {@code Order::toByteArray}. The payloads are not checked.
+     * Returns a serializer for payloads that the application encodes, for example with {@code Order::toByteArray}. It
+     * does not validate them.
      */
     public <T> Serializer<T> serializer(Function<T, byte[]> encoder) {
         return (topic, value) ->

@@ -31,7 +31,7 @@ final class RegistryConnections {
     private final RegistryOptions options;
     private final HttpClient http;
 
-    /** The position of the URL that requests try first. */
+    /** The index of the URL that requests try first. */
     private final AtomicInteger current = new AtomicInteger();
 
     private volatile boolean isClosed;
@@ -97,7 +97,9 @@ final class RegistryConnections {
         return Uni.createFrom().emitter(emitter -> vertx.setTimer(millis, emitter::complete));
     }
 
-    /** A silent node gets only its share of the time, so that the other URLs are tried too. */
+    /**
+     * Sends one attempt. It gets only its URL's share of the timeout, so that a silent node leaves time for the others.
+     */
     private Future<Buffer> request(String url, Call call) {
         long timeoutMs = Math.max(1, Math.min(call.millisLeft(), options.timeout.toMillis() / options.urls.size()));
         Promise<Buffer> result = Promise.promise();

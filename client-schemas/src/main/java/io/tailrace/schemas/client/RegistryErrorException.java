@@ -16,17 +16,20 @@ public final class RegistryErrorException extends RuntimeException {
         this.errorCode = errorCode;
     }
 
-    /** The HTTP status, such as 404 for an unknown subject or 409 for an incompatible schema. 0 if no response arrived. */
+    /**
+     * Returns the HTTP status, such as 404 for an unknown subject or 409 for an incompatible schema, or 0 if no
+     * response arrived.
+     */
     public int status() {
         return status;
     }
 
-    /** The registry's {@code error_code}, such as 40401. The status if the response has none. */
+    /** Returns the registry's {@code error_code}, such as 40401, or the HTTP status if the response has none. */
     public int errorCode() {
         return errorCode;
     }
 
-    /** Whether the same request may succeed later. */
+    /** Returns true if the same request may succeed later. */
     public boolean isRetriable() {
         return List.of(0, 408, 429, 500, 502, 503, 504).contains(status);
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Where a schema registry is, and how a client logs in. Immutable.
+ * The URLs, login and timeout of a {@link SchemaRegistryClient}. Immutable.
  *
  * <pre>{@code
  * RegistryOptions.of("https://a.example.com:8080,https://b.example.com:8080").withLogin("alice", "secret")
@@ -35,7 +35,7 @@ public final class RegistryOptions {
     }
 
     /**
-     * Options without a login.
+     * Returns options without a login.
      *
      * @param urls separated by commas; each may have a path, such as {@code /contexts/.team}
      * @throws IllegalArgumentException if a URL is malformed
@@ -86,7 +86,7 @@ public final class RegistryOptions {
         return new RegistryOptions(urls, authorization, timeout, new HttpClientOptions(options));
     }
 
-    /** Leaves out the login. */
+    /** Returns the URLs, but not the login. */
     @Override
     public String toString() {
         return "RegistryOptions" + urls;

@@ -13,18 +13,24 @@ import org.jspecify.annotations.Nullable;
  */
 public record SchemaPayload(ParsedSchema schema, List<Integer> messageIndex, ByteBuffer bytes) {
 
-    /** The payload, for generated classes such as {@code Order.parseFrom}. Each call returns a buffer with its own position. */
+    /**
+     * Returns the payload, for parsers such as {@code Order.parseFrom}. Each call returns a buffer with its own
+     * position.
+     */
     @Override
     public ByteBuffer bytes() {
         return bytes.slice();
     }
 
-    /** Decodes the payload. */
+    /** Decodes the payload to JSON. */
     public String json() {
         return schema.toJson(bytes, messageIndex);
     }
 
-    /** The name of the Avro type or Protobuf message, or the title of the JSON Schema. Null if there is none. */
+    /**
+     * Returns the name of the Avro type or Protobuf message, or the title of the JSON Schema. Returns null if there is
+     * none.
+     */
     public @Nullable String recordName() {
         return schema.recordName(messageIndex);
     }

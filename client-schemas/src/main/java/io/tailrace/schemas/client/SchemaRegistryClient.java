@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Registers and reads schemas without blocking. Schemas are parsed on a worker thread, and cached by id.
  *
- * <p>Safe from any thread. Each {@link Uni} starts with its subscription, and fails with a {@link RegistryErrorException} if the registry
- * rejects the request or cannot be reached.
+ * <p>Each {@link Uni} starts with its subscription, and fails with a {@link RegistryErrorException} if the registry
+ * rejects the request or cannot be reached. Thread-safe.
  */
 public final class SchemaRegistryClient {
 
@@ -70,7 +70,10 @@ public final class SchemaRegistryClient {
         });
     }
 
-    /** The reasons why the subject's compatibility level would reject a schema. Empty if it would accept it. */
+    /**
+     * Returns the reasons why the subject's compatibility level would reject a schema, or an empty list if it would
+     * accept it.
+     */
     public Uni<List<String>> problemsRegistering(
             String subject, SchemaType type, String text, SchemaReference... references) {
         return registry.send(
@@ -84,12 +87,14 @@ public final class SchemaRegistryClient {
                 });
     }
 
-    /** The latest version of a subject. Each subscription asks the registry. */
+    /** Returns the latest version of a subject. The result is not cached. */
     public Uni<RegisteredSchema> latest(String subject) {
         return version(subject, "latest");
     }
 
-    /** One version of a subject. Each subscription asks the registry, because a deleted subject starts again at version 1. */
+    /**
+     * Returns one version of a subject. The result is not cached, because a deleted subject starts again at version 1.
+     */
     public Uni<RegisteredSchema> version(String subject, int version) {
         return version(subject, Integer.toString(version));
     }
@@ -102,7 +107,7 @@ public final class SchemaRegistryClient {
         return schemas.get(id, () -> parse(description)).map(schema -> new RegisteredSchema(id, schema, List.of()));
     }
 
-    /** The schema with this id. The result is cached. */
+    /** Returns the schema with this id. The result is cached. */
     public Uni<RegisteredSchema> schema(int id) {
         return schemas.get(id, () -> get("/schemas/ids/" + id).chain(this::parse))
                 .map(schema -> new RegisteredSchema(id, schema, List.of()));
@@ -113,9 +118,10 @@ public final class SchemaRegistryClient {
     }
 
     /**
-     * The value of a record with its schema, which a header or the first bytes name. The item is null for a null value.
+     * Returns a record's value with its schema, whose id is in a header or in the first bytes. The item is null for a
+     * null value.
      *
-     * <p>Fails with an {@link InvalidDataException} if the record names no schema.
+     * <p>Fails with an {@link InvalidDataException} if the record has no schema id.
      */
     public Uni<SchemaPayload> value(ConsumerRecord<?, byte[]> record) {
         return payload(record.headers().lastHeader(SchemaFrame.VALUE_HEADER), record.value());

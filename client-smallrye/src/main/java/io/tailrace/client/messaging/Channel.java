@@ -47,7 +47,10 @@ final class Channel {
         return name;
     }
 
-    /** The name in an application's configuration. With {@code concurrency}, the framework makes copies of a channel: {@code orders$0}, {@code orders$1}. */
+    /**
+     * Returns the name in the application's configuration. With {@code concurrency}, the framework names the copies of
+     * a channel {@code orders$0}, {@code orders$1} and so on.
+     */
     String plainName() {
         return name.replaceFirst("\\$\\d+$", "");
     }
@@ -64,7 +67,7 @@ final class Channel {
         return config.getOptionalValue(attribute, Integer.class).orElse(usual);
     }
 
-    /** Those of the channel, and beneath them those that an application has for all channels, which begin with {@code kafka.} */
+    /** Returns the channel's properties, with the application's {@code kafka.*} properties as defaults. */
     KafkaProperties properties() {
         Map<String, Object> all = new HashMap<>();
         Config application = ConfigProvider.getConfig();
@@ -75,7 +78,7 @@ final class Channel {
                         .ifPresent(value -> all.put(each.substring(ALL_CHANNELS.length()), value));
             }
         }
-        // Not among the names where it is an environment variable.
+        // The property names do not list it under this name if it comes from an environment variable.
         application.getOptionalValue(ALL_CHANNELS + BROKERS, String.class).ifPresent(value -> all.put(BROKERS, value));
         for (String each : config.getPropertyNames()) {
             config.getOptionalValue(each, String.class).ifPresent(value -> all.put(each, value));

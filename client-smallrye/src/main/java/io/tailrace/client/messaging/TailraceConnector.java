@@ -34,7 +34,7 @@ import org.eclipse.microprofile.reactive.messaging.Message;
 import org.eclipse.microprofile.reactive.messaging.spi.Connector;
 import org.jspecify.annotations.Nullable;
 
-/** The connector {@code tailrace}, for channels that are configured as those of {@code smallrye-kafka}. */
+/** The connector {@code tailrace}. Its channels take the settings of the connector {@code smallrye-kafka}. */
 @ApplicationScoped
 @Connector(TailraceConnector.NAME)
 public class TailraceConnector implements InboundConnector, OutboundConnector, HealthReporter {
@@ -58,15 +58,15 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
     /** Null until the container has injected it. */
     private @Nullable Vertx vertx;
 
-    /** For containers. */
+    /** Used by CDI containers. */
     public TailraceConnector() {}
 
-    /** For programs without a container. */
+    /** Creates a connector for an application without a container. */
     public TailraceConnector(Vertx vertx) {
         this.vertx = vertx;
     }
 
-    /** Takes the application's Vert.x; where it has none, one of its own. */
+    /** Uses the application's Vert.x instance, or creates one if there is none. */
     @Inject
     void use(Instance<Vertx> applications) {
         vertx = applications.isResolvable()
@@ -82,7 +82,10 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
                 .map(handler -> (DeserializationFailureHandler<Object>) handler);
     }
 
-    /** Without a container, supplies the handlers that {@code value-deserialization-failure-handler} and its twin for keys name. Call it before creating channels. */
+    /**
+     * Sets the beans that {@code key-deserialization-failure-handler} and {@code value-deserialization-failure-handler}
+     * name, for an application without a container. Call it before creating channels.
+     */
     @SuppressWarnings("unchecked") // a handler returns the type of its channel
     public void setFailureHandlers(Map<String, DeserializationFailureHandler<?>> byIdentifier) {
         handlers =
@@ -143,7 +146,7 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
         return vertx;
     }
 
-    /** A channel that reads nothing more after a failure is down. */
+    /** Reports an incoming channel as down once a failure has stopped it. */
     @Override
     public HealthReport getLiveness() {
         HealthReport.HealthReportBuilder report = HealthReport.builder();
@@ -183,14 +186,17 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
                 .or(() -> last == null ? Optional.of("no broker has responded yet") : last.trouble());
     }
 
-    /** Waits for messages that are being worked on, commits, and leaves the groups. */
+    /** Closes the connector when the application stops. */
     void end(
             @Observes(notifyObserver = Reception.IF_EXISTS) @BeforeDestroyed(ApplicationScoped.class)
                     Object application) {
         close();
     }
 
-    /** Waits for messages that are being worked on, commits, and leaves the groups. Not on an event loop. */
+    /**
+     * Waits for the messages that are being processed, commits, and leaves the groups. It blocks, so do not call it on
+     * an event loop.
+     */
     public void close() {
         clients.values().forEach(client -> client.close(LAST_WORK).await().indefinitely());
         clients.clear();

@@ -4,13 +4,14 @@ package io.tailrace.protocol.mirror;
 import java.util.List;
 
 /**
- * The mirror is a resource of Kafka's configuration requests, with a type that Kafka does not have.
+ * The protocol by which commands control the mirror. The mirror is a configuration resource of a type that Kafka does
+ * not define.
  *
- * <p>IncrementalAlterConfigs carries a command: the resource's name is the command, its entries are the arguments, and the response's message is the report.
- * DescribeConfigs returns the state, one entry for each row.
+ * <p>IncrementalAlterConfigs carries a command: the resource's name is the command, its entries are the arguments, and
+ * the response's message is the report. DescribeConfigs returns the state, one entry for each row.
  */
 public final class MirrorProtocol {
-    /** Kafka's resource types are powers of two. */
+    /** Cannot clash with Kafka's resource types, which are powers of two. */
     public static final byte RESOURCE_TYPE = 109;
 
     public static final String START = "start";
@@ -37,7 +38,7 @@ public final class MirrorProtocol {
     /** Argument of {@link #START}: some of {@link #PARTS}, separated by commas. */
     public static final String SKIP = "skip";
 
-    /** What a mirror copies beside topics. */
+    /** The parts that a mirror copies in addition to topics. */
     public static final List<String> PARTS = List.of("groups", "rules", "quotas");
 
     /** Prefix of the arguments of {@link #START} that are properties of Kafka's clients. */
@@ -49,10 +50,10 @@ public final class MirrorProtocol {
     /** Separates the fields of a topic's row. */
     public static final String SEPARATOR = "\t";
 
-    /** Argument of {@link #SWITCH}: do not ask the source. */
+    /** Argument of {@link #SWITCH}: switch without contacting the source. */
     public static final String FORCE = "force";
 
-    /** Argument of {@link #SWITCH}: for how long the source must not change. */
+    /** Argument of {@link #SWITCH}: how long the source must be without writes. */
     public static final String QUIET_MS = "quiet.ms";
 
     /** Argument of {@link #STOP}: delete the topics that are not switched. */

@@ -6,8 +6,8 @@ import static io.tailrace.protocol.record.BatchLayout.*;
 import java.nio.ByteBuffer;
 
 /**
- * What has to be true of a batch's bytes before anything in them is believed. Outcomes are values; nothing is thrown and
- * nothing is allocated, whatever the bytes are.
+ * Validates the bytes of a record batch before its fields are used. The checks return a verdict; they never throw or
+ * allocate, whatever the bytes are.
  */
 public final class BatchChecks {
 
@@ -16,8 +16,8 @@ public final class BatchChecks {
     private BatchChecks() {}
 
     /**
-     * Whether a whole batch of our format starts at {@code position} and ends before {@code end}: length and magic. To be
-     * asked before a {@link RecordBatchView} moves on, which only says that it could not.
+     * Checks by length and magic that a whole v2 batch lies between {@code position} and {@code end}. It gives the
+     * reason where {@link RecordBatchView#next} only returns false.
      */
     public static BatchVerdict framing(ByteBuffer buffer, int position, int end) {
         if (end - position < MAGIC_PREFIX_BYTES) {
@@ -37,7 +37,10 @@ public final class BatchChecks {
         return length > end - position - PREFIX_BYTES ? BatchVerdict.TRUNCATED : BatchVerdict.VALID;
     }
 
-    /** Magic, compression and CRC-32C: what holds of every batch in a log, compacted or not. */
+    /**
+     * Checks the magic, CRC-32C, compression type and record count. Every batch in a log must pass, even after
+     * compaction.
+     */
     public static BatchVerdict integrity(RecordBatchView batch) {
         byte magic = batch.magic();
         if (magic != CURRENT_MAGIC) {
@@ -49,14 +52,17 @@ public final class BatchChecks {
         if (batch.compressionId() > MAX_COMPRESSION_ID) {
             return BatchVerdict.UNKNOWN_COMPRESSION;
         }
-        // Compaction removes records and keeps the delta: fewer are fine, more are not.
+        // Compaction removes records but keeps the delta, so the count may be lower, but never higher.
         boolean plausible = batch.lastOffsetDelta() >= 0
                 && batch.recordCount() >= 0
                 && batch.recordCount() <= batch.lastOffsetDelta() + 1L;
         return plausible ? BatchVerdict.VALID : BatchVerdict.BAD_COUNT;
     }
 
-    /** {@link #integrity}, and what holds of a batch fresh from its producer: it has records, and no gap between them. */
+    /**
+     * Checks the {@link #integrity}, and that the batch has records with consecutive offsets, as a producer's batch
+     * must.
+     */
     public static BatchVerdict produced(RecordBatchView batch) {
         BatchVerdict verdict = integrity(batch);
         if (verdict != BatchVerdict.VALID) {

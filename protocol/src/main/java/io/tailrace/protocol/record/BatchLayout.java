@@ -2,10 +2,10 @@
 package io.tailrace.protocol.record;
 
 /**
- * Where the fields of a record batch (format v2) lie.
+ * The positions of the fields in a record batch (format v2).
  *
- * <p>All numbers are big-endian. The CRC-32C covers everything from the attributes to the end of the batch, so the base
- * offset, the length and the partition leader epoch, which the broker fills in, can be set without computing it again.
+ * <p>All numbers are big-endian. The CRC-32C covers everything from the attributes to the end of the batch. So the
+ * broker can set the base offset, the length and the partition leader epoch without recomputing it.
  *
  * <pre>
  *  at  size  field
@@ -25,8 +25,8 @@ package io.tailrace.protocol.record;
  *  61     -  the records, compressed as one block when bits 0-2 say so
  * </pre>
  *
- * <p>Source: the Kafka protocol guide, KIP-98 and KIP-534. Magic 0 and 1 keep their magic byte in the same place, which is
- * why it can be read before anything else is trusted.
+ * <p>Source: the Kafka protocol guide, KIP-98 and KIP-534. Formats 0 and 1 have their magic byte at the same position,
+ * so it can be read before the format is known.
  */
 public final class BatchLayout {
 
@@ -44,13 +44,13 @@ public final class BatchLayout {
     public static final int BASE_SEQUENCE = 53;
     public static final int RECORD_COUNT = 57;
 
-    /** Bytes of a batch header; a batch without records has exactly this size. */
+    /** The size of a batch header, and of a batch without records. */
     public static final int HEADER_BYTES = 61;
 
-    /** Bytes before the length field counts: base offset and the length itself. */
+    /** The size of the base offset and the length field, which the length does not include. */
     public static final int PREFIX_BYTES = 12;
 
-    /** Bytes to be read until the magic is known, in every format. */
+    /** The number of bytes up to and including the magic, in every format. */
     public static final int MAGIC_PREFIX_BYTES = MAGIC + 1;
 
     /** The only magic this broker writes or accepts. */

@@ -4,14 +4,13 @@ package io.tailrace.protocol.record;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * What {@link BatchChecks} found: {@link #VALID}, or the first thing that is wrong and the error code Kafka answers it
- * with.
+ * The result of {@link BatchChecks}: {@link #VALID}, or the first fault with the error code that Kafka returns for it.
  */
 public enum BatchVerdict {
     VALID(Errors.NONE, "the batch is sound"),
     TRUNCATED(Errors.CORRUPT_MESSAGE, "the bytes end before the batch does"),
     BAD_LENGTH(Errors.CORRUPT_MESSAGE, "the length field is smaller than a batch header"),
-    /** Kafka 4 takes only magic 2 in produce requests of version 3 and later, the oldest it speaks. */
+    /** Produce requests allow only magic 2 since version 3, which is the oldest version that Kafka 4 supports. */
     OLD_MAGIC(Errors.INVALID_RECORD, "only record batches with magic version 2 are accepted (KIP-724)"),
     UNKNOWN_MAGIC(Errors.CORRUPT_MESSAGE, "the magic byte is unknown"),
     BAD_CRC(Errors.CORRUPT_MESSAGE, "the CRC-32C of the batch does not match its bytes"),
@@ -30,7 +29,7 @@ public enum BatchVerdict {
         return error;
     }
 
-    /** A sentence for the client, without a full stop. */
+    /** Returns the message for the client, without a full stop. */
     public String message() {
         return message;
     }

@@ -9,15 +9,15 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 
 /**
- * A reusable window over one record batch (format v2) where it lies, in a heap or direct buffer; {@link BatchLayout} has
- * the byte table.
+ * A reusable view of one record batch (format v2) in a heap or direct buffer. {@link BatchLayout} has the positions of
+ * the fields.
  *
- * <p>One view serves any number of batches: {@link #over} binds it to a buffer, {@link #next} moves from batch to batch.
- * Neither allocates, nor do they move the buffer's position or limit. {@link #at} looks at a single header, which is
- * enough for every accessor but {@link #computeCrc} and {@link #slice}.
+ * <p>One view serves any number of batches: {@link #over} binds it to a buffer, and {@link #next} moves from batch to
+ * batch. Neither allocates, or moves the buffer's position or limit. {@link #at} needs only a header, which is enough
+ * for every accessor except {@link #computeCrc} and {@link #slice}.
  *
- * <p>Nothing is checked here but that a batch lies within the bytes at hand: what a stranger sent goes through
- * {@link BatchChecks} first. The setters write into the buffer. Not thread-safe: a view belongs to one thread.
+ * <p>The view checks only that a batch lies within the buffer, so untrusted bytes must pass {@link BatchChecks} first.
+ * The setters write into the buffer. Not thread-safe.
  *
  * <pre>{@code
  * view.over(buffer);
@@ -29,7 +29,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
  */
 public final class RecordBatchView {
 
-    /** Producer id, epoch and sequence of a batch that has none. */
+    /** The producer id, epoch and sequence of a batch from a producer without idempotence. */
     public static final long NO_PRODUCER_ID = -1;
 
     public static final short NO_PRODUCER_EPOCH = -1;
@@ -58,8 +58,8 @@ public final class RecordBatchView {
     }
 
     /**
-     * Puts this view on the header that starts at {@code position}. The header has to be there in full; the records need
-     * not be.
+     * Moves this view to the header at {@code position}. The buffer must hold the whole header, but may lack the
+     * records.
      */
     public RecordBatchView at(ByteBuffer buffer, int position) {
         this.buffer = buffer;
@@ -69,7 +69,7 @@ public final class RecordBatchView {
         return this;
     }
 
-    /** Lets go of the buffer, so that an idle view does not keep it alive. */
+    /** Drops the reference to the buffer, so that an idle view does not retain it. */
     public void clear() {
         over(NOTHING);
     }
@@ -77,8 +77,8 @@ public final class RecordBatchView {
     /**
      * Moves to the next batch.
      *
-     * @return false when no whole batch is left: less than its header, less than its length says, or a length too small to be a
-     *     batch. {@link #nextPosition} is then the end of the valid bytes.
+     * @return false if no whole batch is left, because the header or the records are incomplete or the length is
+     *     invalid. {@link #nextPosition} is then the end of the valid bytes
      */
     public boolean next() {
         int start = nextPosition;
@@ -94,27 +94,27 @@ public final class RecordBatchView {
         return true;
     }
 
-    /** The buffer this view is bound to. */
+    /** Returns the buffer to which this view is bound. */
     public ByteBuffer buffer() {
         return buffer;
     }
 
-    /** Where in the buffer the batch starts. */
+    /** Returns the position of this batch in the buffer. */
     public int position() {
         return position;
     }
 
-    /** Where in the buffer the batch after this one starts, or the iteration stopped. */
+    /** Returns the position of the next batch, or the position at which the iteration stopped. */
     public int nextPosition() {
         return nextPosition;
     }
 
-    /** Whether bytes are left that {@link #next} did not take for a batch. */
+    /** Returns true if bytes remain after the last batch that {@link #next} has returned. */
     public boolean hasRemainder() {
         return nextPosition < end;
     }
 
-    /** The batch as a buffer of its own over the same bytes; allocates the buffer object. */
+    /** Returns a new buffer that shares the bytes of this batch. */
     public ByteBuffer slice() {
         return buffer.slice(position, sizeInBytes());
     }
@@ -123,17 +123,17 @@ public final class RecordBatchView {
         return buffer.getLong(position + BASE_OFFSET);
     }
 
-    /** Inclusive. */
+    /** Returns the last offset of the batch, inclusive. */
     public long lastOffset() {
         return baseOffset() + lastOffsetDelta();
     }
 
-    /** The end offset of the batch: the first offset after it. */
+    /** Returns the first offset after the batch. */
     public long nextOffset() {
         return lastOffset() + 1;
     }
 
-    /** Bytes of the whole batch, header included. */
+    /** Returns the size of the batch, including its header. */
     public int sizeInBytes() {
         return PREFIX_BYTES + buffer.getInt(position + LENGTH);
     }
@@ -146,7 +146,7 @@ public final class RecordBatchView {
         return buffer.get(position + MAGIC);
     }
 
-    /** The CRC-32C as written in the header, as an unsigned number. */
+    /** Returns the CRC-32C in the header, as an unsigned number. */
     public long crc() {
         return buffer.getInt(position + CRC) & 0xFFFF_FFFFL;
     }
@@ -155,12 +155,15 @@ public final class RecordBatchView {
         return buffer.getShort(position + ATTRIBUTES);
     }
 
-    /** The number in the compression bits; 0 is none, 1 gzip, 2 snappy, 3 lz4, 4 zstd, above that unknown. */
+    /**
+     * Returns the compression bits: 0 for none, 1 for gzip, 2 for snappy, 3 for lz4 and 4 for zstd. Higher values are
+     * invalid.
+     */
     public int compressionId() {
         return attributes() & COMPRESSION_MASK;
     }
 
-    /** The codec; to be asked only of a checked batch, as an unknown number has none. */
+    /** Returns the codec. Call it only for a checked batch, because it throws for an invalid id. */
     public CompressionType compression() {
         return CompressionType.forId(compressionId());
     }
@@ -181,7 +184,10 @@ public final class RecordBatchView {
         return (attributes() & CONTROL_MASK) != 0;
     }
 
-    /** Whether {@link #baseTimestamp} holds the time after which the cleaner may drop tombstones and markers (KIP-534). */
+    /**
+     * Returns true if {@link #baseTimestamp} is the time after which the cleaner may drop tombstones and markers
+     * (KIP-534).
+     */
     public boolean hasDeleteHorizon() {
         return (attributes() & DELETE_HORIZON_MASK) != 0;
     }
@@ -190,12 +196,15 @@ public final class RecordBatchView {
         return buffer.getInt(position + LAST_OFFSET_DELTA);
     }
 
-    /** The base timestamp, or the delete horizon where {@link #hasDeleteHorizon} is set; ms since 1970. */
+    /**
+     * Returns the base timestamp, or the delete horizon if {@link #hasDeleteHorizon} is true, in milliseconds since the
+     * epoch.
+     */
     public long baseTimestamp() {
         return buffer.getLong(position + BASE_TIMESTAMP);
     }
 
-    /** The greatest timestamp of the batch, ms since 1970, or -1. */
+    /** Returns the highest timestamp of the batch in milliseconds since the epoch, or -1. */
     public long maxTimestamp() {
         return buffer.getLong(position + MAX_TIMESTAMP);
     }
@@ -220,31 +229,31 @@ public final class RecordBatchView {
         return baseSequence() != NO_SEQUENCE;
     }
 
-    /** Sequence of the last record; sequences wrap from 2^31 - 1 to 0. -1 when the batch has none. */
+    /** Returns the sequence of the last record, or -1 if the batch has none. Sequences wrap from 2^31 - 1 to 0. */
     public int lastSequence() {
         int base = baseSequence();
         return base == NO_SEQUENCE ? NO_SEQUENCE : (base + lastOffsetDelta()) & Integer.MAX_VALUE;
     }
 
-    /** The records the header declares; compaction leaves fewer than {@link #lastOffsetDelta} + 1. */
+    /** Returns the record count in the header. After compaction it may be less than {@link #lastOffsetDelta} + 1. */
     public int recordCount() {
         return buffer.getInt(position + RECORD_COUNT);
     }
 
-    /** Gives the batch its place in the log; the CRC does not cover it. */
+    /** Sets the base offset, which the CRC does not cover. */
     public void setBaseOffset(long baseOffset) {
         buffer.putLong(position + BASE_OFFSET, baseOffset);
     }
 
-    /** Stamps the batch with the epoch of the leader that appends it; the CRC does not cover it. */
+    /** Sets the epoch of the leader that appends the batch, which the CRC does not cover. */
     public void setPartitionLeaderEpoch(int leaderEpoch) {
         buffer.putInt(position + PARTITION_LEADER_EPOCH, leaderEpoch);
     }
 
     /**
-     * Sets the greatest timestamp and its type. The CRC is computed again only if that changes a byte.
+     * Sets the highest timestamp and its type, and recomputes the CRC if either has changed.
      *
-     * @return whether it did
+     * @return true if the batch has changed
      */
     public boolean setMaxTimestamp(TimestampType type, long maxTimestamp) {
         short before = attributes();
@@ -259,7 +268,7 @@ public final class RecordBatchView {
         return true;
     }
 
-    /** Computes the CRC-32C of the bytes as they are now, without copying them; the whole batch has to be in the buffer. */
+    /** Computes the CRC-32C of the current bytes without copying them. The buffer must hold the whole batch. */
     public long computeCrc() {
         int savedPosition = buffer.position();
         int savedLimit = buffer.limit();

@@ -6,14 +6,14 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.record.internal.CompressionType;
 
 /**
- * How much memory a batch compressed with Snappy takes to read. Snappy unpacks a block as a whole, into an array whose length the block itself states:
- * unchecked, a few random bytes claim two gigabytes of heap.
+ * Determines how much memory the decompression of a Snappy batch needs. Snappy allocates an array of the length that
+ * each block declares, so without a check a few random bytes can claim two gigabytes of heap.
  *
- * <p>Producers write their records as one block (librdkafka), or as blocks with lengths in between and a header before them (Java).
+ * <p>librdkafka writes the records as one block. Java's client writes a header, and then blocks with length prefixes.
  */
 public final class SnappyBlocks {
 
-    /** The densest that a block can be: three bytes that repeat 64. */
+    /** Snappy's highest compression ratio: three bytes can encode a copy of 64. */
     private static final int MOST_EXPANSION = 22;
 
     private static final long MAGIC = 0x82_53_4e_41_50_50_59_00L;
@@ -23,9 +23,9 @@ public final class SnappyBlocks {
     private SnappyBlocks() {}
 
     /**
-     * The size of the largest block when it is unpacked; 0 if the batch is not compressed with Snappy.
+     * Returns the decompressed size of the largest block, or 0 if the batch does not use Snappy.
      *
-     * @throws CorruptRecordException a block claims more than its bytes can hold
+     * @throws CorruptRecordException if a block declares more than its bytes can encode
      */
     public static int largestBytes(RecordBatchView batch) {
         if (batch.compressionId() != CompressionType.SNAPPY.id) {
@@ -35,9 +35,9 @@ public final class SnappyBlocks {
     }
 
     /**
-     * Returns the unpacked size of the largest block in the remaining bytes of {@code compressed}.
+     * Returns the decompressed size of the largest block in the remaining bytes of {@code compressed}.
      *
-     * @throws CorruptRecordException a block claims more than its bytes can hold
+     * @throws CorruptRecordException if a block declares more than its bytes can encode
      */
     public static int largestBytes(ByteBuffer compressed) {
         ByteBuffer bytes = compressed.slice();
@@ -48,7 +48,7 @@ public final class SnappyBlocks {
         while (bytes.remaining() >= Integer.BYTES) {
             int length = bytes.getInt();
             if (length == FIRST_OF_MAGIC) {
-                // A header, at the beginning or where one stream was put behind another.
+                // A stream header, at the start or between concatenated streams.
                 skip(bytes, HEADER_BYTES - Integer.BYTES);
             } else {
                 largest = Math.max(largest, unpackedBytes(bytes, length));
@@ -59,9 +59,9 @@ public final class SnappyBlocks {
     }
 
     /**
-     * Call this before kafka-clients reads an unchecked batch.
+     * Validates the declared block sizes. Call it before kafka-clients reads an untrusted batch.
      *
-     * @throws CorruptRecordException a block claims more than its bytes can hold
+     * @throws CorruptRecordException if a block declares more than its bytes can encode
      */
     public static void check(RecordBatchView batch) {
         int unused = largestBytes(batch);
@@ -75,7 +75,7 @@ public final class SnappyBlocks {
         bytes.position(bytes.position() + count);
     }
 
-    /** What the block of so many bytes says of itself: a number in groups of seven bits, the lowest first. */
+    /** Reads and validates the decompressed size that a block of this length declares in its leading varint. */
     private static int unpackedBytes(ByteBuffer bytes, int length) {
         long unpacked = 0;
         int end = bytes.position() + Math.min(length, bytes.remaining());

@@ -19,28 +19,28 @@ import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key store and trust store of one end of a connection. kafka-clients reads them, so all of Kafka's formats work: JKS,
- * PKCS12, and PEM in files or in the properties themselves.
+ * The key store and trust store of one end of a connection. kafka-clients reads them, so all of Kafka's formats work:
+ * JKS, PKCS12, and PEM in files or in the properties themselves.
  *
- * @param keys absent if it shows nothing
- * @param trusted absent for the JVM's default trust store
+ * @param keys empty if this end has no certificate
+ * @param trusted empty for the JVM's default trust store
  */
 public record TlsStores(Optional<KeyManagerFactory> keys, Optional<TrustManagerFactory> trusted) {
 
     private static final TlsStores NONE = new TlsStores(Optional.empty(), Optional.empty());
 
-    /** By the algorithm of the key. */
+    /** The signature algorithm for each key algorithm. */
     private static final Map<String, String> SIGNATURES =
             Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
 
     /**
-     * Reads the files that properties name.
+     * Loads the stores that the properties name.
      *
-     * @throws IllegalArgumentException saying which of them is of no use, and why
+     * @throws IllegalArgumentException if a store is invalid; the message gives the cause
      */
     public static TlsStores of(Map<String, String> properties) {
         if (properties.isEmpty()) {
-            return NONE; // Kafka's factory would read all certificates that the JVM believes
+            return NONE; // Kafka's factory would load the JVM's whole default trust store
         }
         ConfigDef definition = new ConfigDef();
         SslConfigs.addClientSslSupport(definition);
@@ -56,7 +56,7 @@ public record TlsStores(Optional<KeyManagerFactory> keys, Optional<TrustManagerF
         }
     }
 
-    /** As Kafka has it: a key in a store without a password of its own has the store's; one in PEM has none. */
+    /** Returns the key's password. As in Kafka, it defaults to the store's password, except for PEM. */
     private static char @Nullable [] keyPassword(Map<String, Object> parsed) {
         Password own = (Password) parsed.get(SslConfigs.SSL_KEY_PASSWORD_CONFIG);
         boolean isPem = DefaultSslEngineFactory.PEM_TYPE.equals(parsed.get(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG));
@@ -81,7 +81,7 @@ public record TlsStores(Optional<KeyManagerFactory> keys, Optional<TrustManagerF
         }
     }
 
-    /** Whether one signs what the other verifies: stores do not look, and each handshake would fail. */
+    /** Returns true if the keys form a pair. Key stores do not check this, and every handshake would fail. */
     private static boolean belong(PrivateKey key, PublicKey shown) throws GeneralSecurityException {
         if (!key.getAlgorithm().equals(shown.getAlgorithm())) {
             return false;

@@ -5,7 +5,7 @@ import io.quarkus.deployment.builditem.Startable;
 import io.tailrace.testing.RunningNode;
 import org.jspecify.annotations.Nullable;
 
-/** A node in the form that Quarkus starts and stops. */
+/** Adapts a {@link RunningNode} to the lifecycle of a Quarkus Dev Service. */
 final class StartableNode implements Startable {
 
     private @Nullable RunningNode node;
@@ -20,7 +20,7 @@ final class StartableNode implements Startable {
         return node == null ? null : node.address();
     }
 
-    /** It runs in no container. */
+    /** Returns null, because the node runs without a container. */
     @Override
     public @Nullable String getContainerId() {
         return null;
