@@ -13,13 +13,13 @@ import org.apache.kafka.common.record.internal.Record;
  */
 final class AckLedger {
 
-    private static final int FIRST_SIZE = 64;
+    private static final int INITIAL_CAPACITY = 64;
 
     /**
      * A ring of the delivered offsets in order, starting at the first unacknowledged one. An acknowledged offset is
      * stored as its bitwise complement.
      */
-    private long[] offsets = new long[FIRST_SIZE];
+    private long[] offsets = new long[INITIAL_CAPACITY];
 
     private int first;
     private int count;
@@ -28,22 +28,22 @@ final class AckLedger {
     private long committed;
 
     /** The number of records that the application has received and not acknowledged. */
-    private int inWork;
+    private int inProgress;
 
     /** The number of acknowledged records behind the first unacknowledged one. */
     private int ahead;
 
-    private boolean handsOut = true;
+    private boolean isDelivering = true;
     private boolean isLost;
     private boolean isInTransaction;
-    private boolean isLateTold;
+    private boolean isLateLogged;
     private final Promise<Void> idle = Promise.promise();
 
     /** The first unacknowledged offset at the last call of {@link #isStuck}. */
     private long oldest = -1;
 
     private long oldestSinceMs;
-    private boolean isStuckTold;
+    private boolean isStuckLogged;
 
     /** @param offset the offset of the first record to deliver */
     AckLedger(long offset) {
@@ -81,7 +81,7 @@ final class AckLedger {
 
     /** Returns true once the partition is being revoked. */
     synchronized boolean isRevoked() {
-        return !handsOut;
+        return !isDelivering;
     }
 
     /**
@@ -95,10 +95,10 @@ final class AckLedger {
 
     /** Like {@link #begin()}, for all of the next records or none. */
     synchronized boolean begin(int records) {
-        if (handsOut) {
-            inWork += records;
+        if (isDelivering) {
+            inProgress += records;
         }
-        return handsOut;
+        return isDelivering;
     }
 
     /** Acknowledges a record. Returns false if the partition is lost. */
@@ -119,8 +119,8 @@ final class AckLedger {
                 count--;
                 ahead--;
             }
-            inWork--;
-            isLast = !handsOut && inWork <= 0;
+            inProgress--;
+            isLast = !isDelivering && inProgress <= 0;
         }
         if (isLast) {
             idle.tryComplete();
@@ -139,12 +139,12 @@ final class AckLedger {
                 if (offsets[first] < 0) {
                     ahead--;
                 } else {
-                    inWork--;
+                    inProgress--;
                 }
                 first = slot(1);
                 count--;
             }
-            isLast = !handsOut && inWork <= 0;
+            isLast = !isDelivering && inProgress <= 0;
         }
         if (isLast) {
             idle.tryComplete();
@@ -156,8 +156,8 @@ final class AckLedger {
     void giveUp() {
         boolean isLast;
         synchronized (this) {
-            inWork--;
-            isLast = !handsOut && inWork <= 0;
+            inProgress--;
+            isLast = !isDelivering && inProgress <= 0;
         }
         if (isLast) {
             idle.tryComplete();
@@ -199,8 +199,8 @@ final class AckLedger {
     Future<Void> close() {
         boolean isIdle;
         synchronized (this) {
-            handsOut = false;
-            isIdle = inWork <= 0;
+            isDelivering = false;
+            isIdle = inProgress <= 0;
         }
         if (isIdle) {
             idle.tryComplete();
@@ -211,7 +211,7 @@ final class AckLedger {
     /** Marks the partition as lost. Later acknowledgements fail, but a final commit may still include earlier ones. */
     void lose() {
         synchronized (this) {
-            handsOut = false;
+            isDelivering = false;
             isLost = true;
         }
         idle.tryComplete();
@@ -219,8 +219,8 @@ final class AckLedger {
 
     /** Returns true on the first call only, so that late acknowledgements are logged once. */
     synchronized boolean isFirstLate() {
-        boolean isFirst = !isLateTold;
-        isLateTold = true;
+        boolean isFirst = !isLateLogged;
+        isLateLogged = true;
         return isFirst;
     }
 
@@ -269,14 +269,14 @@ final class AckLedger {
      * Returns true once for each record that has blocked later, acknowledged records for this long. Call it about once
      * a second.
      */
-    synchronized boolean isStuck(long nowMs, long longMs) {
+    synchronized boolean isStuck(long nowMs, long thresholdMs) {
         if (count == 0 || offsets[first] != oldest) {
             oldest = count == 0 ? -1 : offsets[first];
             oldestSinceMs = nowMs;
-            isStuckTold = false;
+            isStuckLogged = false;
         }
-        boolean isStuck = !isStuckTold && ahead > 0 && nowMs - oldestSinceMs >= longMs;
-        isStuckTold |= isStuck;
+        boolean isStuck = !isStuckLogged && ahead > 0 && nowMs - oldestSinceMs >= thresholdMs;
+        isStuckLogged |= isStuck;
         return isStuck;
     }
 

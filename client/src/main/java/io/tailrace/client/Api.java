@@ -110,14 +110,14 @@ enum Api {
     /** The first version whose messages and headers have tagged fields (KIP-482). */
     private final int firstFlexible;
 
-    private final Supplier<? extends ApiMessage> answer;
+    private final Supplier<? extends ApiMessage> response;
     private final ToIntFunction<ApiMessage> throttleMs;
 
     @SuppressWarnings("unchecked") // each API has one response class
-    <R extends ApiMessage> Api(int key, int firstFlexible, Supplier<R> answer, ToIntFunction<R> throttleMs) {
+    <R extends ApiMessage> Api(int key, int firstFlexible, Supplier<R> response, ToIntFunction<R> throttleMs) {
         this.key = (short) key;
         this.firstFlexible = firstFlexible;
-        this.answer = answer;
+        this.response = response;
         this.throttleMs = (ToIntFunction<ApiMessage>) throttleMs;
     }
 
@@ -142,8 +142,8 @@ enum Api {
     }
 
     /** Returns the response's throttle time, during which the broker reads nothing from the connection (KIP-219). */
-    int throttleMs(ApiMessage answer) {
-        return throttleMs.applyAsInt(answer);
+    int throttleMs(ApiMessage response) {
+        return throttleMs.applyAsInt(response);
     }
 
     short requestHeaderVersion(int version) {
@@ -169,7 +169,7 @@ enum Api {
         MessageSizeAccumulator size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         request.addSize(size, cache, version);
-        Pieces out = new Pieces(ByteBuffer.allocate(Integer.BYTES + size.sizeExcludingZeroCopy()));
+        RequestWriter out = new RequestWriter(ByteBuffer.allocate(Integer.BYTES + size.sizeExcludingZeroCopy()));
         out.writeInt(size.totalSize());
         header.write(out, cache, headerVersion);
         request.write(out, cache, version);
@@ -180,7 +180,7 @@ enum Api {
     ApiMessage read(ByteBuffer bytes, short version) {
         ByteBufferAccessor in = new ByteBufferAccessor(bytes);
         new ResponseHeaderData().read(in, responseHeaderVersion(version));
-        ApiMessage read = answer.get();
+        ApiMessage read = response.get();
         read.read(in, version);
         return read;
     }

@@ -20,7 +20,7 @@ final class Bridge {
     private final Traces traces;
     private final List<FailureLog.Listener> failureListeners = new CopyOnWriteArrayList<>();
 
-    Bridge(VertxInside vertx) {
+    Bridge(VertxInternals vertx) {
         this.own = vertx.newLastingContext();
         this.forOthers = vertx.newContext();
         this.traces = new Traces(vertx);

@@ -41,7 +41,7 @@ final class Brokers {
     private static final long REFRESH_MS = Duration.ofMinutes(4).toMillis();
 
     /** How long an unknown topic is retried. It may just have been created, and the node's metadata may lag. */
-    private static final Duration UNTIL_MISSING = Duration.ofSeconds(10);
+    private static final Duration UNKNOWN_TOPIC_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
 
@@ -56,25 +56,25 @@ final class Brokers {
     private static final byte TRANSACTION = 1;
 
     /** A group id or a transactional id, with its type. */
-    private record Coordinated(byte type, String key) {}
+    private record CoordinatorKey(byte type, String key) {}
 
     private final Vertx vertx;
     private final ClientOptions options;
     private final Connections connections;
-    private final Attempts attempts;
+    private final Retries attempts;
     private final List<SocketAddress> bootstrap;
     private final Map<Integer, SocketAddress> nodes = new HashMap<>();
     private final Map<String, Future<TopicView>> topics = new HashMap<>();
     private final Map<Uuid, String> topicNames = new HashMap<>();
-    private final Map<Coordinated, Future<SocketAddress>> coordinators = new HashMap<>();
+    private final Map<CoordinatorKey, Future<SocketAddress>> coordinators = new HashMap<>();
     private int nextTried;
     private long refreshTimer = -1;
 
-    Brokers(Vertx vertx, VertxInside inside, ClientOptions options) {
+    Brokers(Vertx vertx, VertxInternals internals, ClientOptions options) {
         this.vertx = vertx;
         this.options = options;
-        this.connections = new Connections(vertx, inside, options);
-        this.attempts = new Attempts(vertx);
+        this.connections = new Connections(vertx, internals, options);
+        this.attempts = new Retries(vertx);
         this.bootstrap =
                 options.bootstrapServers().stream().map(Brokers::address).toList();
     }
@@ -126,16 +126,16 @@ final class Brokers {
     }
 
     /** Retries an operation until it succeeds, fails permanently, or exceeds {@link ClientOptions#deliveryTimeout}. */
-    <T> Future<T> patiently(Supplier<Future<T>> attempt) {
-        return patiently(options.deliveryTimeout(), attempt);
+    <T> Future<T> withRetries(Supplier<Future<T>> attempt) {
+        return withRetries(options.deliveryTimeout(), attempt);
     }
 
-    <T> Future<T> patiently(Duration patience, Supplier<Future<T>> attempt) {
-        return attempts.until(failure -> patience, attempt);
+    <T> Future<T> withRetries(Duration timeout, Supplier<Future<T>> attempt) {
+        return attempts.until(failure -> timeout, attempt);
     }
 
-    /** Like {@link #patiently(Supplier)}, without a time limit. An unknown topic is not retried. */
-    <T> Future<T> whileAway(Supplier<Future<T>> attempt) {
+    /** Like {@link #withRetries(Supplier)}, without a time limit. An unknown topic is not retried. */
+    <T> Future<T> retryWhileUnreachable(Supplier<Future<T>> attempt) {
         return attempts.until(
                 failure -> failure instanceof UnknownTopicOrPartitionException ? Duration.ZERO : FOREVER, attempt);
     }
@@ -221,9 +221,9 @@ final class Brokers {
                 : names.stream()
                         .map(name -> new MetadataRequestTopic().setName(name))
                         .toList();
-        return ask(asked, false).map(answer -> {
+        return ask(asked, false).map(response -> {
             Map<String, Integer> counts = new HashMap<>();
-            for (MetadataResponseTopic topic : answer.topics()) {
+            for (MetadataResponseTopic topic : response.topics()) {
                 if (topic.errorCode() == Errors.NONE.code() && (asked != null || !topic.isInternal())) {
                     counts.put(topic.name(), topic.partitions().size());
                 }
@@ -235,14 +235,14 @@ final class Brokers {
     /** Fetches a topic's metadata, which may contain an error code. */
     Future<MetadataResponseTopic> describe(String name) {
         return ask(List.of(new MetadataRequestTopic().setName(name)), false)
-                .map(answer -> answer.topics().iterator().next());
+                .map(response -> response.topics().iterator().next());
     }
 
     /** Fetches all brokers, by id. */
     Future<Map<Integer, Node>> members() {
-        return ask(List.of(), false).map(answer -> {
+        return ask(List.of(), false).map(response -> {
             Map<Integer, Node> members = new TreeMap<>();
-            answer.brokers()
+            response.brokers()
                     .forEach(broker -> members.put(
                             broker.nodeId(), new Node(broker.nodeId(), broker.host(), broker.port(), broker.rack())));
             return members;
@@ -251,7 +251,7 @@ final class Brokers {
 
     /** Returns a connection for admin requests. They go to the controller, because not all brokers forward them. */
     Future<Connection> controller() {
-        return ask(List.of(), false).compose(answer -> node(answer.controllerId(), Connections.ASK));
+        return ask(List.of(), false).compose(response -> node(response.controllerId(), Connections.ASK));
     }
 
     private Future<TopicView> find(String name, boolean mayCreate) {
@@ -259,12 +259,12 @@ final class Brokers {
         return attempts.until(
                 failure -> isNew
                                 && failure instanceof UnknownTopicOrPartitionException
-                                && options.deliveryTimeout().compareTo(UNTIL_MISSING) > 0
-                        ? UNTIL_MISSING
+                                && options.deliveryTimeout().compareTo(UNKNOWN_TOPIC_TIMEOUT) > 0
+                        ? UNKNOWN_TOPIC_TIMEOUT
                         : options.deliveryTimeout(),
                 () -> ask(List.of(new MetadataRequestTopic().setName(name)), mayCreate)
-                        .compose(answer -> {
-                            MetadataResponseTopic topic = answer.topics().find(name);
+                        .compose(response -> {
+                            MetadataResponseTopic topic = response.topics().find(name);
                             Errors error = topic == null
                                     ? Errors.UNKNOWN_TOPIC_OR_PARTITION
                                     : Errors.forCode(topic.errorCode());
@@ -283,11 +283,11 @@ final class Brokers {
         return any().compose(connection -> connection.<MetadataResponseData>ask(
                         new MetadataRequestData().setTopics(asked).setAllowAutoTopicCreation(mayCreate),
                         METADATA_VERSION))
-                .map(answer -> {
-                    answer.brokers()
+                .map(response -> {
+                    response.brokers()
                             .forEach(broker -> nodes.put(
                                     broker.nodeId(), SocketAddress.inetSocketAddress(broker.port(), broker.host())));
-                    for (MetadataResponseTopic topic : answer.topics()) {
+                    for (MetadataResponseTopic topic : response.topics()) {
                         if (topic.errorCode() == Errors.NONE.code() && topic.name() != null) {
                             topicNames.put(topic.topicId(), topic.name());
                         }
@@ -295,7 +295,7 @@ final class Brokers {
                     if (refreshTimer < 0) {
                         refreshTimer = vertx.setPeriodic(REFRESH_MS, due -> refresh());
                     }
-                    return answer;
+                    return response;
                 });
     }
 
@@ -317,7 +317,7 @@ final class Brokers {
                 .map(topic -> new MetadataRequestTopic().setName(topic.getKey()))
                 .toList();
         if (!known.isEmpty()) {
-            ask(known, false).onSuccess(answer -> answer.topics().forEach(topic -> {
+            ask(known, false).onSuccess(response -> response.topics().forEach(topic -> {
                 if (topic.errorCode() == Errors.NONE.code()) {
                     topics.put(topic.name(), Future.succeededFuture(view(topic)));
                 }
@@ -333,46 +333,46 @@ final class Brokers {
 
     /** Returns a separate connection to the coordinator, for requests whose responses may be delayed. */
     Future<Connection> coordinator(String group, Use use) {
-        return coordinator(new Coordinated(GROUP, group), use);
+        return coordinator(new CoordinatorKey(GROUP, group), use);
     }
 
     Future<Connection> transactionCoordinator(String id) {
-        return coordinator(new Coordinated(TRANSACTION, id), Connections.ASK);
+        return coordinator(new CoordinatorKey(TRANSACTION, id), Connections.ASK);
     }
 
     boolean knowsCoordinator(String group) {
-        Future<SocketAddress> known = coordinators.get(new Coordinated(GROUP, group));
+        Future<SocketAddress> known = coordinators.get(new CoordinatorKey(GROUP, group));
         return known != null && known.succeeded();
     }
 
     /** Invalidates the cached coordinator of a group. */
     void forgetCoordinator(String group) {
-        coordinators.remove(new Coordinated(GROUP, group));
+        coordinators.remove(new CoordinatorKey(GROUP, group));
     }
 
     void forgetTransactionCoordinator(String id) {
-        coordinators.remove(new Coordinated(TRANSACTION, id));
+        coordinators.remove(new CoordinatorKey(TRANSACTION, id));
     }
 
-    private Future<Connection> coordinator(Coordinated whose, Use use) {
-        Future<SocketAddress> known = coordinators.get(whose);
+    private Future<Connection> coordinator(CoordinatorKey key, Use use) {
+        Future<SocketAddress> known = coordinators.get(key);
         if (known == null) {
-            known = find(whose);
-            coordinators.put(whose, known);
+            known = find(key);
+            coordinators.put(key, known);
         }
-        return known.compose(address -> connections.to(address, use)).onFailure(failure -> coordinators.remove(whose));
+        return known.compose(address -> connections.to(address, use)).onFailure(failure -> coordinators.remove(key));
     }
 
-    private Future<SocketAddress> find(Coordinated whose) {
-        return patiently(() -> any().compose(connection -> connection
+    private Future<SocketAddress> find(CoordinatorKey key) {
+        return withRetries(() -> any().compose(connection -> connection
                 .<FindCoordinatorResponseData>ask(
                         new FindCoordinatorRequestData()
-                                .setKeyType(whose.type())
-                                .setCoordinatorKeys(List.of(whose.key())),
+                                .setKeyType(key.type())
+                                .setCoordinatorKeys(List.of(key.key())),
                         FIND_COORDINATOR_VERSION)
-                .map(answer -> answer.coordinators().get(0))
+                .map(response -> response.coordinators().get(0))
                 .recover(failure -> failure instanceof UnsupportedVersionException
-                        ? findOne(connection, whose)
+                        ? findOne(connection, key)
                         : Future.failedFuture(failure))
                 .compose(found -> {
                     Errors error = Errors.forCode(found.errorCode());
@@ -383,16 +383,16 @@ final class Brokers {
     }
 
     /** Uses the old version of FindCoordinator, with a single key, for brokers such as Kafka before 3.0. */
-    private static Future<Coordinator> findOne(Connection connection, Coordinated whose) {
+    private static Future<Coordinator> findOne(Connection connection, CoordinatorKey key) {
         return connection
                 .<FindCoordinatorResponseData>ask(
                         new FindCoordinatorRequestData()
-                                .setKeyType(whose.type())
-                                .setKey(whose.key()),
+                                .setKeyType(key.type())
+                                .setKey(key.key()),
                         FIND_ONE_COORDINATOR_VERSION)
-                .map(answer -> new Coordinator()
-                        .setErrorCode(answer.errorCode())
-                        .setHost(answer.host())
-                        .setPort(answer.port()));
+                .map(response -> new Coordinator()
+                        .setErrorCode(response.errorCode())
+                        .setHost(response.host())
+                        .setPort(response.port()));
     }
 }

@@ -99,7 +99,7 @@ public final class ClientOptions extends KafkasCompression<CompressionType> {
     }
 
     @Override
-    Object inKafkasWords() {
+    Object kafkaCompressionType() {
         return CompressionType.valueOf(values.compression.name());
     }
 

@@ -104,7 +104,7 @@ public final class ClientSecurity {
                 new IssuedTokens(issuer, client, secret, scope));
     }
 
-    Future<String> token(VertxInside vertx, Context own) {
+    Future<String> token(VertxInternals vertx, Context own) {
         return tokens == null
                 ? Future.failedFuture(
                         new IllegalArgumentException("OAUTHBEARER needs tokens: ClientSecurity.withTokens"))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.tailrace.client.VertxInside.Requests;
+import io.tailrace.client.VertxInternals.Requests;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Connection {
 
-    private static final Set<Api> FIRST_QUESTIONS =
+    private static final Set<Api> HANDSHAKE_APIS =
             EnumSet.of(Api.API_VERSIONS, Api.SASL_HANDSHAKE, Api.SASL_AUTHENTICATE);
 
     private static final class Pending {
@@ -38,7 +38,7 @@ final class Connection {
         private final short version;
         private final Duration timeout;
         private final @Nullable Object measured;
-        private final Promise<ApiMessage> answer = Promise.promise();
+        private final Promise<ApiMessage> response = Promise.promise();
         private long timerId = -1;
 
         private Pending(Api api, short version, Duration timeout, @Nullable Object measured) {
@@ -50,16 +50,16 @@ final class Connection {
     }
 
     private final Vertx vertx;
-    private final VertxInside inside;
+    private final VertxInternals internals;
     private final NetSocket socket;
     private final ClientOptions options;
     private final String broker;
     private final FirstContact contact;
     private final @Nullable Requests metrics;
-    private final Deque<Pending> waiting = new ArrayDeque<>();
+    private final Deque<Pending> inFlight = new ArrayDeque<>();
     private final Map<Short, ApiVersion> versions = new HashMap<>();
     private final Promise<Void> closed = Promise.promise();
-    private int number;
+    private int correlationId;
 
     /** The requests that wait for the end of a throttle time. */
     private final Deque<Buffer> held = new ArrayDeque<>();
@@ -67,8 +67,8 @@ final class Connection {
     /** The number of throttle times that are still running. */
     private int throttles;
 
-    /** The value of {@link #number} at the last call of {@link #isIdle}. */
-    private int numberBefore;
+    /** The value of {@link #correlationId} at the last call of {@link #isIdle}. */
+    private int correlationIdAtIdleCheck;
 
     /** The lifetime of the SASL session, or 0 if it does not expire. */
     private long loginMs;
@@ -76,27 +76,27 @@ final class Connection {
     private boolean isRetired;
 
     /** True once the broker has responded to a request beyond the handshake. */
-    private boolean isOfUse;
+    private boolean hasServed;
 
     /** The reason why the client closed the connection; null if the broker closed it. */
     private @Nullable String reason;
 
     private Connection(
             Vertx vertx,
-            VertxInside inside,
+            VertxInternals internals,
             NetSocket socket,
             ClientOptions options,
             String broker,
             FirstContact contact,
             @Nullable Requests metrics) {
         this.vertx = vertx;
-        this.inside = inside;
+        this.internals = internals;
         this.socket = socket;
         this.options = options;
         this.broker = broker;
         this.contact = contact;
         this.metrics = metrics;
-        inside.read(socket, new Frames(this::take, () -> end("it does not speak Kafka's protocol")));
+        internals.read(socket, new FrameDecoder(this::take, () -> end("it does not speak Kafka's protocol")));
         socket.exceptionHandler(failure -> end(String.valueOf(failure.getMessage())));
         socket.closeHandler(gone -> onClosed());
     }
@@ -104,24 +104,24 @@ final class Connection {
     /** Completes when the broker has listed its API versions and the client has logged in. */
     static Future<Connection> ready(
             Vertx vertx,
-            VertxInside inside,
+            VertxInternals internals,
             NetSocket socket,
             ClientOptions options,
             String broker,
             FirstContact contact,
             @Nullable Requests metrics) {
-        Connection connection = new Connection(vertx, inside, socket, options, broker, contact, metrics);
+        Connection connection = new Connection(vertx, internals, socket, options, broker, contact, metrics);
         short first = 0; // every broker supports version 0
         return connection
                 .<ApiVersionsResponseData>send(new ApiVersionsRequestData(), first, options.requestTimeout())
-                .map(answer -> {
-                    answer.apiKeys().forEach(api -> connection.versions.put(api.apiKey(), api));
+                .map(response -> {
+                    response.apiKeys().forEach(api -> connection.versions.put(api.apiKey(), api));
                     return connection;
                 })
-                .compose(spoken -> options.security()
+                .compose(negotiated -> options.security()
                         .login()
                         .map(login -> new SaslLogin(vertx, connection, login, () -> options.security()
-                                        .token(inside, vertx.getOrCreateContext()))
+                                        .token(internals, vertx.getOrCreateContext()))
                                 .run())
                         .orElseGet(() -> Future.succeededFuture(0L)))
                 .map(lifetimeMs -> {
@@ -147,12 +147,12 @@ final class Connection {
         ApiVersion known = versions.get(request.apiKey());
         if (known == null || known.minVersion() > newest) {
             return Future.failedFuture(new UnsupportedVersionException(
-                    "the broker does not have " + Api.of(request) + " up to version " + newest));
+                    "the broker does not support " + Api.of(request) + " up to version " + newest));
         }
         try {
             return send(request, (short) Math.min(newest, known.maxVersion()), timeout);
-        } catch (UnsupportedVersionException hasNoPlaceForAll) {
-            return Future.failedFuture(hasNoPlaceForAll);
+        } catch (UnsupportedVersionException inexpressible) {
+            return Future.failedFuture(inexpressible);
         }
     }
 
@@ -162,66 +162,66 @@ final class Connection {
             return Future.failedFuture(disconnected());
         }
         Api api = Api.of(request);
-        Buffer bytes = inside.buffer(api.write(request, version, number++, options.clientId()));
+        Buffer bytes = internals.buffer(api.write(request, version, correlationId++, options.clientId()));
         Pending pending =
                 new Pending(api, version, timeout, metrics == null ? null : metrics.sent(api.name(), bytes.length()));
-        waiting.add(pending);
+        inFlight.add(pending);
         if (throttles > 0) {
             held.add(bytes);
         } else {
             socket.write(bytes);
             startTimer(pending);
         }
-        return pending.answer.future().map(it -> (R) it);
+        return pending.response.future().map(it -> (R) it);
     }
 
     private void startTimer(Pending pending) {
         long ms = pending.timeout.toMillis();
-        pending.timerId = vertx.setTimer(ms, late -> end("no answer to " + pending.api + " in " + ms + " ms"));
+        pending.timerId = vertx.setTimer(ms, late -> end("no response to " + pending.api + " in " + ms + " ms"));
     }
 
     /** Holds back requests and suspends their timeouts, because the broker reads nothing for this time (KIP-219). */
     private void throttle(int ms) {
         if (throttles++ == 0) {
-            waiting.forEach(pending -> vertx.cancelTimer(pending.timerId));
+            inFlight.forEach(pending -> vertx.cancelTimer(pending.timerId));
         }
         vertx.setTimer(ms, over -> {
             if (--throttles == 0) {
                 held.forEach(socket::write);
                 held.clear();
-                waiting.forEach(this::startTimer);
+                inFlight.forEach(this::startTimer);
             }
         });
     }
 
     private void take(ByteBuffer frame) {
-        Pending first = waiting.poll();
+        Pending first = inFlight.poll();
         if (first == null) {
-            end("an answer that nobody asked for");
+            end("the broker sent a response without a request");
             return;
         }
         vertx.cancelTimer(first.timerId);
         if (metrics != null) {
-            metrics.answered(first.measured, frame.remaining());
+            metrics.responded(first.measured, frame.remaining());
         }
         Api api = first.api;
-        ApiMessage answer;
+        ApiMessage response;
         try {
-            answer = api.read(frame, first.version);
+            response = api.read(frame, first.version);
         } catch (RuntimeException unreadable) {
-            end("an answer to " + api + " that cannot be read: " + unreadable.getMessage());
-            first.answer.fail(disconnected());
+            end("the response to " + api + " is malformed: " + unreadable.getMessage());
+            first.response.fail(disconnected());
             return;
         }
-        if (!isOfUse && !FIRST_QUESTIONS.contains(api)) {
-            isOfUse = true;
+        if (!hasServed && !HANDSHAKE_APIS.contains(api)) {
+            hasServed = true;
             contact.made();
         }
-        int throttleMs = api.throttleMs(answer);
+        int throttleMs = api.throttleMs(response);
         if (throttleMs > 0) {
             throttle(throttleMs);
         }
-        first.answer.complete(answer);
+        first.response.complete(response);
         closeIfRetired();
     }
 
@@ -229,16 +229,16 @@ final class Connection {
         closed.complete();
         held.clear();
         DisconnectException failure = disconnected();
-        if (!isOfUse && !waiting.isEmpty()) {
+        if (!hasServed && !inFlight.isEmpty()) {
             contact.failed(broker, failure, System.currentTimeMillis());
         }
-        while (!waiting.isEmpty()) {
-            Pending left = waiting.remove();
+        while (!inFlight.isEmpty()) {
+            Pending left = inFlight.remove();
             vertx.cancelTimer(left.timerId);
             if (metrics != null) {
                 metrics.lost(left.measured);
             }
-            left.answer.fail(failure);
+            left.response.fail(failure);
         }
         if (metrics != null) {
             metrics.close();
@@ -249,12 +249,12 @@ final class Connection {
         return new DisconnectException(
                 reason == null
                         ? broker + " has closed the connection"
-                        : "connection to " + broker + " given up: " + reason);
+                        : "connection to " + broker + " closed: " + reason);
     }
 
-    private void end(String why) {
+    private void end(String cause) {
         if (reason == null) {
-            reason = why;
+            reason = cause;
         }
         socket.close();
     }
@@ -270,8 +270,8 @@ final class Connection {
 
     /** Returns true if no request is in flight, and none was sent since the previous call. */
     boolean isIdle() {
-        boolean isIdle = number == numberBefore && waiting.isEmpty();
-        numberBefore = number;
+        boolean isIdle = correlationId == correlationIdAtIdleCheck && inFlight.isEmpty();
+        correlationIdAtIdleCheck = correlationId;
         return isIdle;
     }
 
@@ -282,12 +282,12 @@ final class Connection {
     }
 
     private void closeIfRetired() {
-        if (isRetired && waiting.isEmpty()) {
+        if (isRetired && inFlight.isEmpty()) {
             close();
         }
     }
 
     void close() {
-        end("not needed any more");
+        end("the client no longer needs it");
     }
 }

@@ -65,31 +65,31 @@ final class Connections {
      */
     private static final long IDLE_MS = 100_000;
 
-    private record Line(SocketAddress to, Use use) {}
+    private record Key(SocketAddress to, Use use) {}
 
     private final Vertx vertx;
-    private final VertxInside inside;
+    private final VertxInternals internals;
     private final NetClientOptions tcp =
             new NetClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS).setTcpNoDelay(true);
     private @Nullable NetClient net;
     private final ClientOptions options;
     private final long idleMs;
     private final FirstContact contact = new FirstContact();
-    private final Map<Line, Future<Connection>> lines = new HashMap<>();
+    private final Map<Key, Future<Connection>> open = new HashMap<>();
 
     /** The brokers whose last connection attempt failed. */
-    private final Set<SocketAddress> away = new HashSet<>();
+    private final Set<SocketAddress> unreachable = new HashSet<>();
 
     private @Nullable Throwable end;
 
-    Connections(Vertx vertx, VertxInside inside, ClientOptions options) {
-        this(vertx, inside, options, IDLE_MS);
+    Connections(Vertx vertx, VertxInternals internals, ClientOptions options) {
+        this(vertx, internals, options, IDLE_MS);
     }
 
-    Connections(Vertx vertx, VertxInside inside, ClientOptions options, long idleMs) {
+    Connections(Vertx vertx, VertxInternals internals, ClientOptions options, long idleMs) {
         this.idleMs = idleMs;
         this.vertx = vertx;
-        this.inside = inside;
+        this.internals = internals;
         this.options = options;
         options.security().encrypt(tcp);
     }
@@ -97,9 +97,9 @@ final class Connections {
     /** Returns an open connection of this use to any broker, or null. */
     @Nullable
     Future<Connection> ready(Use use) {
-        for (Map.Entry<Line, Future<Connection>> line : lines.entrySet()) {
-            if (line.getKey().use() == use && line.getValue().succeeded()) {
-                return line.getValue();
+        for (Map.Entry<Key, Future<Connection>> key : open.entrySet()) {
+            if (key.getKey().use() == use && key.getValue().succeeded()) {
+                return key.getValue();
             }
         }
         return null;
@@ -109,50 +109,50 @@ final class Connections {
         if (end != null) {
             return Future.failedFuture(end);
         }
-        Line line = new Line(address, use);
-        Future<Connection> known = lines.get(line);
+        Key key = new Key(address, use);
+        Future<Connection> known = open.get(key);
         if (known != null) {
             return known;
         }
-        KafkaException wrong = contact.verdict(System.currentTimeMillis());
-        if (wrong != null) {
-            return Future.failedFuture(wrong);
+        KafkaException misconfigured = contact.verdict(System.currentTimeMillis());
+        if (misconfigured != null) {
+            return Future.failedFuture(misconfigured);
         }
         if (net == null) {
             net = vertx.createNetClient(tcp); // created here, because it closes with the context that creates it
         }
-        Future<Connection> made = connect(vertx, net, address)
+        Future<Connection> connecting = connect(vertx, net, address)
                 .compose(socket -> Connection.ready(
                         vertx,
-                        inside,
+                        internals,
                         socket,
                         options,
                         address.toString(),
                         contact,
-                        inside.requestsTo(address, options.clientId() + "-" + use.name())));
-        lines.put(line, made);
-        made.onSuccess(connection -> {
-                    if (away.remove(address)) {
+                        internals.requestsTo(address, options.clientId() + "-" + use.name())));
+        open.put(key, connecting);
+        connecting.onSuccess(connection -> {
+                    if (unreachable.remove(address)) {
                         log.info("{} can be reached again", address);
                     }
-                    connection.closed().onComplete(gone -> lines.remove(line, made));
+                    connection.closed().onComplete(gone -> open.remove(key, connecting));
                     if (!use.hasLocks) {
-                        closeIdle(line, made, connection);
+                        closeIdle(key, connecting, connection);
                     }
                     if (connection.loginMs() > 0) {
-                        replaceBefore(connection.loginMs(), line, made, connection);
+                        replaceBefore(connection.loginMs(), key, connecting, connection);
                     }
                 })
                 .onFailure(failure -> {
-                    lines.remove(line, made);
-                    if (Attempts.isPassing(failure)) {
+                    open.remove(key, connecting);
+                    if (Retries.isRetriable(failure)) {
                         contact.failed(address.toString(), failure, System.currentTimeMillis());
                     }
-                    if (end == null && away.add(address)) {
+                    if (end == null && unreachable.add(address)) {
                         log.warn("cannot reach {}: {}", address, failure.toString());
                     }
                 });
-        return made;
+        return connecting;
     }
 
     /** Tries each address of a host name in turn: the first may belong to a broker that is down. */
@@ -172,9 +172,9 @@ final class Connections {
     }
 
     /** Replaces a connection before its login expires, because the broker would close it then. */
-    private void replaceBefore(long endMs, Line line, Future<Connection> made, Connection connection) {
+    private void replaceBefore(long endMs, Key key, Future<Connection> connecting, Connection connection) {
         long timer = vertx.setTimer(Math.max(1, endMs * 8 / 10), due -> {
-            lines.remove(line, made);
+            open.remove(key, connecting);
             connection.retire();
         });
         connection.closed().onComplete(gone -> vertx.cancelTimer(timer));
@@ -184,10 +184,10 @@ final class Connections {
      * Closes a connection when it is idle. If a firewall dropped it first, the next request would wait for its whole
      * timeout.
      */
-    private void closeIdle(Line line, Future<Connection> made, Connection connection) {
+    private void closeIdle(Key key, Future<Connection> connecting, Connection connection) {
         long timer = vertx.setPeriodic(idleMs, due -> {
             if (connection.isIdle()) {
-                lines.remove(line, made);
+                open.remove(key, connecting);
                 connection.retire();
             }
         });
@@ -196,10 +196,10 @@ final class Connections {
 
     /** Closes all connections of a use. */
     void release(Use use) {
-        for (Map.Entry<Line, Future<Connection>> line : List.copyOf(lines.entrySet())) {
-            if (line.getKey().use() == use) {
-                lines.remove(line.getKey());
-                line.getValue().onSuccess(Connection::close);
+        for (Map.Entry<Key, Future<Connection>> key : List.copyOf(open.entrySet())) {
+            if (key.getKey().use() == use) {
+                open.remove(key.getKey());
+                key.getValue().onSuccess(Connection::close);
             }
         }
     }
@@ -207,7 +207,7 @@ final class Connections {
     /** Closes all connections, and rejects new ones with the cause. */
     Future<Void> end(Throwable cause) {
         end = cause;
-        List.copyOf(lines.values()).forEach(line -> line.onSuccess(Connection::close));
+        List.copyOf(open.values()).forEach(key -> key.onSuccess(Connection::close));
         return net == null ? Future.succeededFuture() : net.close();
     }
 }

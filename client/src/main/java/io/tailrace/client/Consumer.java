@@ -40,7 +40,7 @@ public final class Consumer<K, V> {
 
     private static final Logger log = LoggerFactory.getLogger(Consumer.class);
 
-    private static final int TRANSACTED = 256;
+    private static final int TRANSACTION_PARALLELISM = 256;
     private static final long DECODER_PAUSE_MS = 1_000;
 
     private final Vertx vertx;
@@ -163,7 +163,7 @@ public final class Consumer<K, V> {
 
     /** Looks up the start offsets. Retries unreachable brokers until the stream ends. */
     private Future<Map<TopicPartition, Long>> offsets(Reader reader, String topic, Start start) {
-        return brokers.whileAway(() -> reader.hasEnded()
+        return brokers.retryWhileUnreachable(() -> reader.hasEnded()
                 ? Future.failedFuture(new CancellationException("the stream has ended"))
                 : brokers.topic(topic, true).compose(known -> new OffsetLookup(brokers)
                         .find(
@@ -211,7 +211,7 @@ public final class Consumer<K, V> {
             Multi<List<RawRecords>> portions,
             @Nullable Steering steering,
             BiFunction<Origin, Record, @Nullable T> reader) {
-        return new OneByOne<>(portions.map(portion -> LazyIterators.concat(
+        return new FlatteningMulti<>(portions.map(portion -> LazyIterators.concat(
                 portion,
                 some -> LazyIterators.map(
                         some.all(),
@@ -279,7 +279,7 @@ public final class Consumer<K, V> {
     private static <T> Multi<T> owned(
             Multi<List<GroupMember.Delivered>> portions,
             BiFunction<GroupMember.Delivered, Record, @Nullable T> reader) {
-        return new OneByOne<>(portions.map(portion -> LazyIterators.concat(
+        return new FlatteningMulti<>(portions.map(portion -> LazyIterators.concat(
                 portion,
                 some -> LazyIterators.map(
                         some.records().all(), record -> some.ledger().begin() ? reader.apply(some, record) : null))));
@@ -306,15 +306,15 @@ public final class Consumer<K, V> {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             SharingMember member = new SharingMember(vertx, brokers, group, List.of(topics));
-            Multi<List<SharingSession.Held>> portions = portions(
+            Multi<List<SharingSession.Acquired>> portions = portions(
                             caller, () -> lifecycle.open(member, caller).map(open -> begun(member::join)), member::next)
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> member.leave().onComplete(left -> lifecycle.ended(member))));
             if (records instanceof TypedRecords<K, V> typed) {
-                return new OneByOne<>(portions.map(
+                return new FlatteningMulti<>(portions.map(
                         portion -> LazyIterators.map(portion, held -> shared(held, typed.read(held.record())))));
             }
-            return new OneByOne<SharingSession.Held>(portions.map(List::iterator))
+            return new FlatteningMulti<SharingSession.Acquired>(portions.map(List::iterator))
                     .onItem()
                     .transformToUniAndConcatenate(
                             held -> decode(caller, held.record()).map(record -> shared(held, record)));
@@ -322,9 +322,9 @@ public final class Consumer<K, V> {
     }
 
     /** Wraps a record for the subscriber. Rejects a skipped record and returns null for it. */
-    private @Nullable SharedRecord<K, V> shared(SharingSession.Held held, @Nullable ConsumerRecord<K, V> record) {
+    private @Nullable SharedRecord<K, V> shared(SharingSession.Acquired held, @Nullable ConsumerRecord<K, V> record) {
         if (record == null) {
-            bridge.own().runOnContext(go -> held.say(SharingSession.REJECT, Promise.promise()));
+            bridge.own().runOnContext(go -> held.acknowledge(SharingSession.REJECT, Promise.promise()));
             return null;
         }
         return new SharedRecord<>(record, held.deliveries(), held, bridge);
@@ -350,7 +350,7 @@ public final class Consumer<K, V> {
             Producer<L, W> producer,
             BiFunction<? super ConsumerRecord<K, V>, OpenTransaction<L, W>, ? extends Uni<?>> work) {
         return process(membership)
-                .inParallel(TRANSACTED)
+                .inParallel(TRANSACTION_PARALLELISM)
                 .byKey()
                 .inTransactions(producer, work)
                 .run();
@@ -406,7 +406,7 @@ public final class Consumer<K, V> {
     }
 
     private Uni<Void> run(Processing.Plan<K, V> plan) {
-        Processing.Way<K, V> way = Objects.requireNonNull(plan.way());
+        Processing.Strategy<K, V> strategy = Objects.requireNonNull(plan.strategy());
         return Uni.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
@@ -419,7 +419,7 @@ public final class Consumer<K, V> {
                     new FailureLog(plan.membership().group(), bridge.failureListeners()));
             return bridge.uni(caller, () -> lifecycle.open(member, caller).compose(open -> {
                         begin(member, plan.membership());
-                        return way.run(plan, member, each);
+                        return strategy.run(plan, member, each);
                     }))
                     .onTermination()
                     .call(() -> bridge.uni(caller, () -> {

@@ -57,8 +57,8 @@ public final class Delivery<K, V> {
     private void warnIfLate(boolean isInTime) {
         if (!isInTime && ledger.isFirstLate()) {
             log.warn(
-                    "{}-{} went to another member, or the stream ended, before offset {} was acknowledged: it comes"
-                            + " again, and maybe others after it",
+                    "{}-{} went to another member, or the stream ended, before offset {} was acknowledged; that record"
+                            + " and possibly later ones are delivered again",
                     record.topic(),
                     record.partition(),
                     record.offset());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.tailrace.client.Arrived.Part;
+import io.tailrace.client.FetchBuffer.Part;
 import io.tailrace.client.Connections.Use;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -51,7 +51,7 @@ final class Fetcher {
     private static final int PARTITION_BYTES = 1 << 20;
     private static final long PAUSE_MS = 50;
     private static final long LONG_PAUSE_MS = 500;
-    private static final long UNTIL_MISSING_MS = Duration.ofSeconds(10).toMillis();
+    private static final long MISSING_PARTITION_TIMEOUT_MS = Duration.ofSeconds(10).toMillis();
 
     private final Vertx vertx;
     private final Brokers brokers;
@@ -59,7 +59,7 @@ final class Fetcher {
     private final ClientOptions options;
     private final Owner owner;
     private final Map<TopicPartition, PartitionCursor> cursors;
-    private final Arrived arrived;
+    private final FetchBuffer arrived;
     private final Runnable arrival;
     private final Consumer<Throwable> failure;
     private final Use fetches = new Use("fetch");
@@ -68,9 +68,9 @@ final class Fetcher {
     private final Set<Integer> asked = new HashSet<>();
 
     /** The topics with a metadata request in flight. */
-    private final Set<String> askedFor = new HashSet<>();
+    private final Set<String> metadataInFlight = new HashSet<>();
 
-    private @Nullable String grows;
+    private @Nullable String followedTopic;
     private int partitionsSeen;
     private boolean scheduled;
     private boolean ended;
@@ -88,7 +88,7 @@ final class Fetcher {
             ClientOptions options,
             Owner owner,
             Map<TopicPartition, PartitionCursor> cursors,
-            Arrived arrived,
+            FetchBuffer arrived,
             Runnable arrival,
             Consumer<Throwable> failure) {
         this.vertx = vertx;
@@ -107,7 +107,7 @@ final class Fetcher {
      * newer than the stream.
      */
     void follow(String topic, int partitions) {
-        grows = topic;
+        followedTopic = topic;
         partitionsSeen = partitions;
     }
 
@@ -129,7 +129,7 @@ final class Fetcher {
             }
             Integer leader = brokers.leader(cursor.partition);
             if (leader == null) {
-                lookFor(cursor);
+                findLeader(cursor);
             } else if (leader < 0) {
                 brokers.forget(cursor.partition.topic());
                 fetchIn(PAUSE_MS);
@@ -141,9 +141,9 @@ final class Fetcher {
     }
 
     private void grow() {
-        if (grows != null) {
-            for (int now = brokers.partitions(grows); partitionsSeen < now; partitionsSeen++) {
-                TopicPartition added = new TopicPartition(grows, partitionsSeen);
+        if (followedTopic != null) {
+            for (int now = brokers.partitions(followedTopic); partitionsSeen < now; partitionsSeen++) {
+                TopicPartition added = new TopicPartition(followedTopic, partitionsSeen);
                 cursors.put(added, new PartitionCursor(added, 0, Long.MAX_VALUE));
             }
         }
@@ -159,15 +159,15 @@ final class Fetcher {
         }
     }
 
-    private void lookFor(PartitionCursor cursor) {
+    private void findLeader(PartitionCursor cursor) {
         String topic = cursor.partition.topic();
-        if (!askedFor.add(topic)) {
+        if (!metadataInFlight.add(topic)) {
             return;
         }
         brokers.topic(topic, false).onComplete(asked -> {
-            askedFor.remove(topic);
+            metadataInFlight.remove(topic);
             if (asked.failed()) {
-                if (isForGood(asked.cause())) {
+                if (isPermanent(asked.cause())) {
                     failure.accept(asked.cause());
                 } else {
                     fetchIn(LONG_PAUSE_MS);
@@ -176,18 +176,18 @@ final class Fetcher {
                 cursor.missingSinceMs = 0;
                 fetchIn(PAUSE_MS);
             } else {
-                miss(cursor, asked.result().leaders().size());
+                handleMissing(cursor, asked.result().leaders().size());
             }
         });
     }
 
     /** Handles a partition that the metadata lacks. It may be new, so the stream fails only after a timeout. */
-    private void miss(PartitionCursor cursor, int partitions) {
+    private void handleMissing(PartitionCursor cursor, int partitions) {
         long nowMs = System.currentTimeMillis();
         if (cursor.missingSinceMs == 0) {
             cursor.missingSinceMs = nowMs;
         }
-        if (owner == Owner.USER && nowMs > cursor.missingSinceMs + UNTIL_MISSING_MS) {
+        if (owner == Owner.USER && nowMs > cursor.missingSinceMs + MISSING_PARTITION_TIMEOUT_MS) {
             failure.accept(new UnknownTopicOrPartitionException("%s has partitions 0 to %d, not %d"
                     .formatted(cursor.partition.topic(), partitions - 1, cursor.partition.partition())));
         } else {
@@ -195,16 +195,16 @@ final class Fetcher {
         }
     }
 
-    private boolean isForGood(Throwable cause) {
-        return !Attempts.isPassing(cause) || owner == Owner.USER && cause instanceof UnknownTopicOrPartitionException;
+    private boolean isPermanent(Throwable cause) {
+        return !Retries.isRetriable(cause) || owner == Owner.USER && cause instanceof UnknownTopicOrPartitionException;
     }
 
-    private void fetch(int leader, List<PartitionCursor> wanting) {
+    private void fetch(int leader, List<PartitionCursor> fetched) {
         asked.add(leader);
-        wanting.forEach(cursor -> cursor.isBusy = true);
+        fetched.forEach(cursor -> cursor.isBusy = true);
         brokers.node(leader, fetches)
-                .compose(connection -> connection.<FetchResponseData>ask(request(wanting), FETCH_VERSION))
-                .map(answer -> read(answer, wanting))
+                .compose(connection -> connection.<FetchResponseData>ask(request(fetched), FETCH_VERSION))
+                .map(response -> read(response, fetched))
                 .onComplete(done -> {
                     asked.remove(leader);
                     if (ended) {
@@ -216,8 +216,8 @@ final class Fetcher {
                             arrival.run();
                         }
                         fetch();
-                    } else if (Attempts.isPassing(done.cause())) {
-                        wanting.forEach(cursor -> {
+                    } else if (Retries.isRetriable(done.cause())) {
+                        fetched.forEach(cursor -> {
                             cursor.isBusy = false;
                             brokers.forget(cursor.partition.topic());
                         });
@@ -228,9 +228,9 @@ final class Fetcher {
                 });
     }
 
-    private FetchRequestData request(List<PartitionCursor> wanting) {
+    private FetchRequestData request(List<PartitionCursor> fetched) {
         Map<String, FetchTopic> topics = new LinkedHashMap<>();
-        wanting.forEach(
+        fetched.forEach(
                 cursor -> topics.computeIfAbsent(cursor.partition.topic(), name -> new FetchTopic().setTopic(name))
                         .partitions()
                         .add(new FetchPartition()
@@ -245,14 +245,14 @@ final class Fetcher {
                 .setTopics(List.copyOf(topics.values()));
     }
 
-    private Deque<Part> read(FetchResponseData answer, List<PartitionCursor> wanting) {
-        if (answer.errorCode() != Errors.NONE.code()) {
-            throw Errors.forCode(answer.errorCode()).exception();
+    private Deque<Part> read(FetchResponseData response, List<PartitionCursor> fetched) {
+        if (response.errorCode() != Errors.NONE.code()) {
+            throw Errors.forCode(response.errorCode()).exception();
         }
         Map<TopicPartition, PartitionCursor> waiting = new HashMap<>();
-        wanting.forEach(cursor -> waiting.put(cursor.partition, cursor));
+        fetched.forEach(cursor -> waiting.put(cursor.partition, cursor));
         Deque<Part> parts = new ArrayDeque<>();
-        for (FetchableTopicResponse topic : answer.responses()) {
+        for (FetchableTopicResponse topic : response.responses()) {
             for (PartitionData data : topic.partitions()) {
                 PartitionCursor cursor = waiting.remove(new TopicPartition(topic.topic(), data.partitionIndex()));
                 if (cursor != null && !cursor.isOver) {
@@ -270,10 +270,10 @@ final class Fetcher {
         if (error == Errors.OFFSET_OUT_OF_RANGE) {
             reposition(cursor);
         } else if (error == Errors.CORRUPT_MESSAGE) {
-            failure.accept(error.exception("%s cannot be read at offset %d: the broker finds its log damaged there"
+            failure.accept(error.exception("%s cannot be read at offset %d: the broker reports a corrupt batch there"
                     .formatted(cursor.partition, cursor.offset)));
         } else if (error != Errors.NONE) {
-            if (!Attempts.isPassing(error.exception())) {
+            if (!Retries.isRetriable(error.exception())) {
                 throw error.exception();
             }
             brokers.forget(cursor.partition.topic());
@@ -308,7 +308,7 @@ final class Fetcher {
                         cursor.moveTo(found.result());
                         arrival.run();
                         fetchIn(PAUSE_MS);
-                    } else if (isForGood(found.cause())) {
+                    } else if (isPermanent(found.cause())) {
                         failure.accept(found.cause());
                     } else {
                         fetchIn(LONG_PAUSE_MS);
@@ -324,7 +324,7 @@ final class Fetcher {
         if (owner == Owner.USER) {
             throw new OffsetOutOfRangeException(what);
         }
-        log.warn("{}, which the group had reached: it begins with the first record again, {}", what, first);
+        log.warn("{}, the group's position; restarting at the earliest offset, {}", what, first);
         return first;
     }
 }

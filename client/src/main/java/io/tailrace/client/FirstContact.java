@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class FirstContact {
 
     /** The time before a failure is reported. It allows attempts with other brokers, and new DNS names to appear. */
-    private static final long DOUBT_MS = 4_000;
+    private static final long GRACE_MS = 4_000;
 
     /** How long callers get the failure before the client tries again. */
-    private static final long VERDICT_MS = 2_000;
+    private static final long REPORT_MS = 2_000;
 
     private boolean isMade;
     private @Nullable KafkaException suspicion;
@@ -29,7 +29,7 @@ final class FirstContact {
     private String suspect = "";
 
     private long sinceMs;
-    private long toldMs;
+    private long reportedMs;
 
     /** Notes that a broker has responded to a request beyond the handshake. */
     void made() {
@@ -52,7 +52,7 @@ final class FirstContact {
         }
         if (suspicion == null) {
             sinceMs = nowMs;
-            toldMs = -1;
+            reportedMs = -1;
         }
         suspect = broker;
         suspicion = explain(broker, failure);
@@ -61,12 +61,12 @@ final class FirstContact {
     /** Returns the error in the settings, or null if there is no suspicion or its grace period is still running. */
     @Nullable
     KafkaException verdict(long nowMs) {
-        if (suspicion == null || nowMs < sinceMs + DOUBT_MS) {
+        if (suspicion == null || nowMs < sinceMs + GRACE_MS) {
             return null;
         }
-        if (toldMs < 0) {
-            toldMs = nowMs;
-        } else if (nowMs > toldMs + VERDICT_MS) {
+        if (reportedMs < 0) {
+            reportedMs = nowMs;
+        } else if (nowMs > reportedMs + REPORT_MS) {
             suspicion = null;
         }
         return suspicion;
@@ -79,7 +79,7 @@ final class FirstContact {
                     "no TLS connection to " + broker + ": " + deepest(tls).getMessage(), failure);
         }
         if (find(UnknownHostException.class, failure) != null) {
-            return new ConfigException("there is no host of the name in " + broker);
+            return new ConfigException("cannot resolve the host name in " + broker);
         }
         return new KafkaException(
                 "cannot talk to " + broker + " (" + deepest(failure).getMessage()

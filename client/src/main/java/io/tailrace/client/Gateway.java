@@ -41,7 +41,7 @@ final class Gateway {
     }
 
     private final List<String> urls;
-    private final VertxInside vertx;
+    private final VertxInternals vertx;
     private final Context context;
     private final Brokers brokers;
     private final ClientSecurity security;
@@ -50,7 +50,7 @@ final class Gateway {
     private int inFlight;
 
     /** @param urls separated by commas */
-    Gateway(String urls, VertxInside vertx, Context context, Brokers brokers, ClientSecurity security) {
+    Gateway(String urls, VertxInternals vertx, Context context, Brokers brokers, ClientSecurity security) {
         this.urls = Arrays.stream(urls.split(",", -1))
                 .map(url -> checked(url.strip(), security))
                 .toList();
@@ -80,7 +80,7 @@ final class Gateway {
                     new BufferExhaustedException(MAX_IN_FLIGHT + " reads by key are in flight already"));
         }
         inFlight++;
-        return brokers.patiently(() -> attempt(path))
+        return brokers.withRetries(() -> attempt(path))
                 .onComplete(done -> inFlight--)
                 .map(Gateway::bodyOf);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.tailrace.client.GroupProtocol.Seat;
+import io.tailrace.client.GroupProtocol.MemberHandle;
 import io.tailrace.client.PartitionQueue.Identity;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -46,10 +46,10 @@ final class GroupCommits {
     private static final int TXN_OFFSET_COMMIT_VERSION = 3;
 
     /** The member's epoch changed while the request was in flight. A retry uses the new epoch. */
-    private static final class EpochHasChanged extends RetriableException {
+    private static final class EpochChangedException extends RetriableException {
         private static final long serialVersionUID = 1L;
 
-        EpochHasChanged(Errors error) {
+        EpochChangedException(Errors error) {
             super(error.message());
         }
     }
@@ -64,7 +64,7 @@ final class GroupCommits {
     record Position(long offset, boolean isCommitted) {}
 
     /** @param late the partitions that cannot start yet, each with the cause */
-    record Beginnings(Map<TopicPartition, Position> positions, Map<TopicPartition, Throwable> late) {}
+    record StartOffsets(Map<TopicPartition, Position> positions, Map<TopicPartition, Throwable> late) {}
 
     /**
      * @param start the start of partitions without a committed offset
@@ -82,9 +82,9 @@ final class GroupCommits {
      * Returns the start of each partition: its committed offset, or else the configured start. An open transaction or a
      * missing leader delays only its own partition.
      */
-    Future<Beginnings> beginnings(Collection<TopicPartition> partitions, Seat seat) {
+    Future<StartOffsets> startOffsets(Collection<TopicPartition> partitions, MemberHandle handle) {
         Map<TopicPartition, Throwable> late = new HashMap<>();
-        return committed(partitions, seat, late::put).compose(committed -> {
+        return committed(partitions, handle, late::put).compose(committed -> {
             Map<TopicPartition, Position> positions = new HashMap<>();
             committed.forEach((partition, offset) -> positions.put(partition, new Position(offset, true)));
             List<TopicPartition> others = partitions.stream()
@@ -98,12 +98,12 @@ final class GroupCommits {
                                     .<Void>mapEmpty()
                                     .recover(failure -> {
                                         late.put(partition, failure);
-                                        return Attempts.isPassing(failure)
+                                        return Retries.isRetriable(failure)
                                                 ? Future.succeededFuture()
                                                 : Future.failedFuture(failure);
                                     }))
                             .toList()))
-                    .map(all -> new Beginnings(positions, late));
+                    .map(all -> new StartOffsets(positions, late));
         });
     }
 
@@ -113,12 +113,12 @@ final class GroupCommits {
     }
 
     /**
-     * @param seat the calling member, which must wait for offsets in open transactions. Null returns the last committed
+     * @param handle the calling member, which must wait for offsets in open transactions. Null returns the last committed
      *     offsets instead
      * @param held receives the partitions whose offsets are in an open transaction
      */
     private Future<Map<TopicPartition, Long>> committed(
-            Collection<TopicPartition> partitions, @Nullable Seat seat, BiConsumer<TopicPartition, Throwable> held) {
+            Collection<TopicPartition> partitions, @Nullable MemberHandle handle, BiConsumer<TopicPartition, Throwable> held) {
         Map<String, List<Integer>> byTopic = new HashMap<>();
         partitions.forEach(partition -> byTopic.computeIfAbsent(partition.topic(), first -> new ArrayList<>())
                 .add(partition.partition()));
@@ -132,16 +132,16 @@ final class GroupCommits {
                                                 .setName(topic.getKey())
                                                 .setPartitionIndexes(topic.getValue()))
                                         .toList());
-        if (seat != null && seat.isChecked()) {
-            asked.setMemberId(seat.memberId()).setMemberEpoch(seat.epoch());
+        if (handle != null && handle.isChecked()) {
+            asked.setMemberId(handle.memberId()).setMemberEpoch(handle.epoch());
         }
         return brokers.coordinator(group).compose(connection -> connection
                 .<OffsetFetchResponseData>ask(
-                        new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(seat != null),
+                        new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(handle != null),
                         OFFSET_FETCH_VERSION)
-                .map(answer -> committed(answer.groups().get(0), asked.memberEpoch(), held))
+                .map(response -> committed(response.groups().get(0), asked.memberEpoch(), held))
                 .recover(failure -> failure instanceof UnsupportedVersionException
-                        ? committedOfOne(connection, byTopic, seat != null, held)
+                        ? committedOfOne(connection, byTopic, handle != null, held)
                         : Future.failedFuture(failure)));
     }
 
@@ -182,10 +182,10 @@ final class GroupCommits {
         }
         return connection
                 .<OffsetFetchResponseData>ask(request, OFFSET_FETCH_OF_ONE_VERSION)
-                .map(answer -> {
-                    check(answer.errorCode());
+                .map(response -> {
+                    check(response.errorCode());
                     Map<TopicPartition, Long> committed = new HashMap<>();
-                    answer.topics().forEach(topic -> topic.partitions()
+                    response.topics().forEach(topic -> topic.partitions()
                             .forEach(partition -> note(
                                     new TopicPartition(topic.name(), partition.partitionIndex()),
                                     partition.committedOffset(),
@@ -216,7 +216,7 @@ final class GroupCommits {
      * Commits the positions of the ledgers. Fails if the coordinator rejects any partition; the next commit includes
      * that partition again.
      */
-    Future<Void> commit(Map<TopicPartition, AckLedger> ledgers, Seat seat) {
+    Future<Void> commit(Map<TopicPartition, AckLedger> ledgers, MemberHandle handle) {
         Map<TopicPartition, Long> positions = new HashMap<>();
         ledgers.forEach((partition, ledger) -> {
             if (ledger.isDirty()) {
@@ -231,14 +231,14 @@ final class GroupCommits {
                 .compose(connection -> connection.<OffsetCommitResponseData>ask(
                         new OffsetCommitRequestData()
                                 .setGroupId(group)
-                                .setMemberId(seat.memberId())
-                                .setGroupInstanceId(seat.instanceId())
-                                .setGenerationIdOrMemberEpoch(seat.epoch())
+                                .setMemberId(handle.memberId())
+                                .setGroupInstanceId(handle.instanceId())
+                                .setGenerationIdOrMemberEpoch(handle.epoch())
                                 .setTopics(topics(positions)),
                         OFFSET_COMMIT_VERSION))
-                .map(answer -> {
+                .map(response -> {
                     short refusal = Errors.NONE.code();
-                    for (var topic : answer.topics()) {
+                    for (var topic : response.topics()) {
                         for (var partition : topic.partitions()) {
                             TopicPartition key = new TopicPartition(topic.name(), partition.partitionIndex());
                             AckLedger ledger = mine.get(key);
@@ -249,7 +249,7 @@ final class GroupCommits {
                             }
                         }
                     }
-                    check(refusal, seat);
+                    check(refusal, handle);
                     return null;
                 });
     }
@@ -272,11 +272,11 @@ final class GroupCommits {
                 .compose(connection -> connection.<OffsetCommitResponseData>ask(
                         new OffsetCommitRequestData().setGroupId(group).setTopics(topics(positions)),
                         OFFSET_COMMIT_VERSION))
-                .map(answer -> {
-                    answer.topics().forEach(topic -> topic.partitions().forEach(partition -> {
+                .map(response -> {
+                    response.topics().forEach(topic -> topic.partitions().forEach(partition -> {
                         if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()) {
                             throw new GroupNotEmptyException(
-                                    "group " + group + " has members, which go on from where they are: end them first");
+                                    "group " + group + " has members; stop them before you reset its offsets");
                         }
                         check(partition.errorCode());
                     }));
@@ -285,7 +285,7 @@ final class GroupCommits {
     }
 
     /** Commits offsets as part of a transaction. */
-    Future<Void> commit(String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Seat seat) {
+    Future<Void> commit(String transactionalId, Identity writer, Map<TopicPartition, Long> positions, MemberHandle handle) {
         Map<String, TxnOffsetCommitRequestTopic> byTopic = new HashMap<>();
         positions.forEach((partition, position) -> byTopic.computeIfAbsent(
                         partition.topic(), name -> new TxnOffsetCommitRequestTopic().setName(name))
@@ -301,25 +301,25 @@ final class GroupCommits {
                                 .setProducerId(writer.producerId())
                                 .setProducerEpoch(writer.epoch())
                                 .setGroupId(group)
-                                .setMemberId(seat.memberId())
-                                .setGroupInstanceId(seat.instanceId())
-                                .setGenerationIdOrMemberEpoch(seat.epoch())
+                                .setMemberId(handle.memberId())
+                                .setGroupInstanceId(handle.instanceId())
+                                .setGenerationIdOrMemberEpoch(handle.epoch())
                                 .setTopics(List.copyOf(byTopic.values())),
                         TXN_OFFSET_COMMIT_VERSION))
-                .map(answer -> {
-                    answer.topics().forEach(topic -> topic.partitions()
-                            .forEach(partition -> check(partition.errorCode(), seat)));
+                .map(response -> {
+                    response.topics().forEach(topic -> topic.partitions()
+                            .forEach(partition -> check(partition.errorCode(), handle)));
                     return null;
                 });
     }
 
-    private void check(short code, Seat seat) throws KafkaException {
-        if (seat.equals(Seat.NONE) && code == Errors.UNKNOWN_MEMBER_ID.code()) {
+    private void check(short code, MemberHandle handle) throws KafkaException {
+        if (handle.equals(MemberHandle.NONE) && code == Errors.UNKNOWN_MEMBER_ID.code()) {
             throw new CommitFailedException("group " + group
-                    + " has members, and stores offsets of theirs only: use another group for partitions that the"
+                    + " has members, and accepts only their offsets; use another group for partitions that the"
                     + " program chooses");
         }
-        check(GroupProtocol.memberError(Errors.forCode(code), seat.epoch()).code());
+        check(GroupProtocol.memberError(Errors.forCode(code), handle.epoch()).code());
     }
 
     private void check(short code) throws KafkaException {
@@ -330,7 +330,7 @@ final class GroupCommits {
                     FENCED_MEMBER_EPOCH,
                     ILLEGAL_GENERATION,
                     UNKNOWN_MEMBER_ID,
-                    REBALANCE_IN_PROGRESS -> throw new EpochHasChanged(error);
+                    REBALANCE_IN_PROGRESS -> throw new EpochChangedException(error);
             case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE -> {
                 brokers.forgetCoordinator(group);
                 throw error.exception();

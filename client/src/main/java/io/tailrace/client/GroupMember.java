@@ -45,13 +45,13 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
      */
     private static final long PAUSE_MS = 100;
 
-    private static final int MANY = 10;
+    private static final int MAX_BACKOFF_STEPS = 10;
 
     /** How long a revoked partition waits for the records that the application is processing. */
-    private static final Duration LAST_WORK = Duration.ofSeconds(10);
+    private static final Duration REVOKE_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Duration LAST_COMMIT = Duration.ofSeconds(3);
-    private static final Duration LEAVE = Duration.ofSeconds(5);
+    private static final Duration FINAL_COMMIT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Vertx vertx;
     private final Bridge bridge;
@@ -62,7 +62,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private final Membership membership;
     private final TopicWatch topics;
     private final GroupCommits commits;
-    private final RegularCommits regularCommits;
+    private final PeriodicCommits periodicCommits;
     private final Map<TopicPartition, Owned> owned = new HashMap<>();
 
     /** The partitions that this member owned when the group removed it. After a long outage their offsets may have expired. */
@@ -77,8 +77,8 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private boolean wasMember;
     private boolean hasWarnedOfOther;
     private boolean hasWarnedOfDelay;
-    private boolean isMoving;
-    private long moveTimer = -1;
+    private boolean isReconciling;
+    private long reconcileTimer = -1;
     private int attempts;
     private boolean isEnding;
     private @Nullable Future<Void> left;
@@ -102,13 +102,13 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         this.topics = new TopicWatch(vertx, brokers, membership);
         this.commits = new GroupCommits(brokers, membership.group(), membership.start(), topics::isAdded);
         this.protocol = protocol();
-        this.regularCommits = new RegularCommits(
-                vertx, membership.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.seat()));
+        this.periodicCommits = new PeriodicCommits(
+                vertx, membership.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.handle()));
     }
 
     private GroupProtocol protocol() {
         if (!membership.partitions().isEmpty()) {
-            return new ChosenPartitions(membership.partitions(), this);
+            return new ManualAssignment(membership.partitions(), this);
         }
         return membership.isClassic()
                 ? classic()
@@ -121,9 +121,9 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     void join() {
         beginNs = System.nanoTime();
-        regularCommits.begin();
+        periodicCommits.begin();
         topics.begin(now -> protocol.subscribe(now), failure -> {
-            if (!canPass(failure)) {
+            if (!shouldRetry(failure)) {
                 topics.end();
             }
         });
@@ -151,29 +151,29 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     public Future<Void> finish() {
         isEnding = true;
         reader.remove(owned.keySet());
-        return lastWork(owned).eventually(this::leave).eventually(reader::finish);
+        return drain(owned).eventually(this::leave).eventually(reader::finish);
     }
 
     /** Like {@link #finish}, but waits at most as long as for a revoked partition. */
     Future<Void> end() {
-        return left != null ? left : Attempts.within(vertx, LAST_WORK, finish()).transform(late -> leave());
+        return left != null ? left : Retries.within(vertx, REVOKE_TIMEOUT, finish()).transform(late -> leave());
     }
 
     @Override
     public Future<Void> stop(Throwable cause) {
-        return leaveInHaste().transform(any -> reader.stop(cause));
+        return leaveNow().transform(any -> reader.stop(cause));
     }
 
     @Override
     public Future<Void> stopWithVertx(Throwable cause) {
-        return leaveInHaste().transform(any -> reader.stopWithVertx(cause));
+        return leaveNow().transform(any -> reader.stopWithVertx(cause));
     }
 
     /**
      * Leaves without waiting for the response to the final commit. Brokers handle the requests of a connection in
      * order, so the commit comes first.
      */
-    private Future<?> leaveInHaste() {
+    private Future<?> leaveNow() {
         Future<Void> leaving = leave();
         Future<Void> leaveSent = leaving.isComplete() ? leaving : protocol.leave();
         return Future.join(leaving, leaveSent);
@@ -184,15 +184,15 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         if (left == null) {
             isEnding = true;
             topics.end();
-            regularCommits.end();
+            periodicCommits.end();
             reader.remove(owned.keySet());
-            Future<Void> leaveSent = commitAtLast(owned)
-                    .eventually(this::tellGroup)
+            Future<Void> leaveSent = finalCommit(owned)
+                    .eventually(this::sendLeave)
                     .eventually(() -> {
                         drop(owned.keySet());
                         return Future.succeededFuture();
                     });
-            left = Attempts.within(vertx, LEAVE, leaveSent).recover(failure -> {
+            left = Retries.within(vertx, LEAVE_TIMEOUT, leaveSent).recover(failure -> {
                 log.warn(
                         "group {} has not confirmed that this member leaves: {}",
                         membership.group(),
@@ -204,7 +204,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     }
 
     /** Sends the leave request. A member that has never found its coordinator does not wait for the response. */
-    private Future<Void> tellGroup() {
+    private Future<Void> sendLeave() {
         Future<Void> leaveSent = protocol.leave();
         return wasMember || brokers.knowsCoordinator(membership.group()) ? leaveSent : Future.succeededFuture();
     }
@@ -230,7 +230,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     }
 
     @Override
-    public boolean canPass(Throwable failure) {
+    public boolean shouldRetry(Throwable failure) {
         if (left != null) {
             return false;
         }
@@ -250,11 +250,11 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         if (isTaken && !hasWarnedOfOther) {
             hasWarnedOfOther = true;
             log.warn(
-                    "group {} has a member {} that has not left; this one takes its place when it does, or is given up",
+                    "group {} has a member {} that has not left; this one joins when that member leaves or times out",
                     membership.group(),
                     membership.instanceId());
         }
-        if (isTaken || Attempts.isPassing(failure)) {
+        if (isTaken || Retries.isRetriable(failure)) {
             return true;
         }
         reader.fail(failure);
@@ -271,7 +271,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     @Override
     public void assign(Map<TopicPartition, Uuid> wanted) {
         target = wanted;
-        move();
+        reconcile();
     }
 
     @Override
@@ -286,9 +286,9 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     }
 
     @Override
-    public Future<Void> giveBackAll() {
+    public Future<Void> revokeAll() {
         target = new HashMap<>();
-        return giveBack(target).mapEmpty();
+        return revoke(target).mapEmpty();
     }
 
     // Reconciliation
@@ -296,29 +296,29 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     /**
      * Moves the owned partitions towards the target assignment. It revokes partitions first, and then starts new ones.
      */
-    private void move() {
-        if (isMoving || isEnding) {
+    private void reconcile() {
+        if (isReconciling || isEnding) {
             return;
         }
-        isMoving = true;
-        vertx.cancelTimer(moveTimer);
-        Map<TopicPartition, Uuid> aim = target;
-        giveBack(aim)
+        isReconciling = true;
+        vertx.cancelTimer(reconcileTimer);
+        Map<TopicPartition, Uuid> assignment = target;
+        revoke(assignment)
                 .compose(given -> {
                     if (given) {
                         protocol.moved(true); // other members wait for these partitions
                     }
-                    return takeOver(aim);
+                    return startAssigned(assignment);
                 })
                 .onComplete(done -> {
-                    isMoving = false;
-                    if (done.failed() && !Attempts.isPassing(done.cause())) {
+                    isReconciling = false;
+                    if (done.failed() && !Retries.isRetriable(done.cause())) {
                         reader.fail(done.cause());
-                    } else if (done.failed() || target != aim || !owned.keySet().containsAll(aim.keySet())) {
-                        attempts = target == aim ? attempts + 1 : 1;
-                        moveTimer = vertx.setTimer(Math.min(attempts, MANY) * PAUSE_MS, again -> move());
-                        if (attempts == MANY) {
-                            tellWhatIsLate(aim, done.failed() ? done.cause() : done.result());
+                    } else if (done.failed() || target != assignment || !owned.keySet().containsAll(assignment.keySet())) {
+                        attempts = target == assignment ? attempts + 1 : 1;
+                        reconcileTimer = vertx.setTimer(Math.min(attempts, MAX_BACKOFF_STEPS) * PAUSE_MS, again -> reconcile());
+                        if (attempts == MAX_BACKOFF_STEPS) {
+                            logDelayedPartitions(assignment, done.failed() ? done.cause() : done.result());
                         }
                     } else {
                         attempts = 0;
@@ -327,22 +327,22 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     }
 
     /** Logs why assigned partitions cannot be read yet, which would be invisible otherwise. */
-    private void tellWhatIsLate(Map<TopicPartition, Uuid> aim, @Nullable Throwable why) {
-        Set<TopicPartition> late = new HashSet<>(aim.keySet());
+    private void logDelayedPartitions(Map<TopicPartition, Uuid> assignment, @Nullable Throwable why) {
+        Set<TopicPartition> late = new HashSet<>(assignment.keySet());
         late.removeAll(owned.keySet());
         log.warn("group {}: {} cannot be read yet: {}", membership.group(), late, String.valueOf(why));
     }
 
     /** Revokes the partitions that the assignment lacks. Returns true if there were any. */
-    private Future<Boolean> giveBack(Map<TopicPartition, Uuid> wanted) {
+    private Future<Boolean> revoke(Map<TopicPartition, Uuid> wanted) {
         Map<TopicPartition, Owned> leaving = new HashMap<>(owned);
         leaving.entrySet().removeIf(mine -> mine.getValue().topic().equals(wanted.get(mine.getKey())));
         if (leaving.isEmpty()) {
             return Future.succeededFuture(false);
         }
         reader.remove(leaving.keySet());
-        return Attempts.within(vertx, LAST_WORK, lastWork(leaving))
-                .transform(done -> commitAtLast(leaving))
+        return Retries.within(vertx, REVOKE_TIMEOUT, drain(leaving))
+                .transform(done -> finalCommit(leaving))
                 .transform(committed -> {
                     if (committed.failed()) {
                         log.warn(
@@ -352,13 +352,13 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                                 committed.cause().toString());
                     }
                     leaving.forEach(owned::remove);
-                    tellUser();
+                    notifyListener();
                     return Future.succeededFuture(true);
                 });
     }
 
     /** Stops delivering these partitions, and completes when the application has finished their records. */
-    private Future<Void> lastWork(Map<TopicPartition, Owned> partitions) {
+    private Future<Void> drain(Map<TopicPartition, Owned> partitions) {
         Promise<Void> done = Promise.promise();
         Future.join(partitions.values().stream()
                         .map(mine -> mine.ledger().close())
@@ -368,14 +368,14 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     }
 
     /** Starts the newly assigned partitions. Returns the reason why some cannot start yet, or null. */
-    private Future<@Nullable Throwable> takeOver(Map<TopicPartition, Uuid> wanted) {
+    private Future<@Nullable Throwable> startAssigned(Map<TopicPartition, Uuid> wanted) {
         Map<TopicPartition, Uuid> coming = new HashMap<>(wanted);
         coming.keySet().removeAll(owned.keySet());
         if (coming.isEmpty()) {
             protocol.moved(false);
             return Future.succeededFuture();
         }
-        return commits.beginnings(coming.keySet(), protocol.seat()).map(found -> {
+        return commits.startOffsets(coming.keySet(), protocol.handle()).map(found -> {
             if (target == wanted && !isEnding) {
                 Map<TopicPartition, Owned> taken = new HashMap<>();
                 found.positions()
@@ -406,10 +406,10 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         taken.forEach((partition, mine) -> from.put(partition, mine.ledger().position()));
         reader.add(from);
         taken.keySet().stream().filter(holders::containsKey).forEach(reader::pause);
-        tellUser();
+        notifyListener();
     }
 
-    private void tellUser() {
+    private void notifyListener() {
         Set<TopicPartition> now = partitions();
         user.runOnContext(there -> membership.listener().accept(now));
     }
@@ -421,7 +421,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 lost.ledger().lose();
             }
         }
-        tellUser();
+        notifyListener();
     }
 
     // Pausing and seeking
@@ -434,9 +434,9 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     @Override
     @SuppressWarnings("removal") // Kafka has no other way to create group metadata
     public ConsumerGroupMetadata group() {
-        GroupProtocol.Seat seat = protocol.seat();
+        GroupProtocol.MemberHandle handle = protocol.handle();
         return new ConsumerGroupMetadata(
-                membership.group(), seat.epoch(), seat.memberId(), Optional.ofNullable(seat.instanceId()));
+                membership.group(), handle.epoch(), handle.memberId(), Optional.ofNullable(handle.instanceId()));
     }
 
     /** Pauses the partition until all its holders have released it. */
@@ -471,7 +471,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         ifCurrent(partition, ledger, () -> {
             reader.remove(List.of(partition));
             drop(List.of(partition));
-            move();
+            reconcile();
         });
     }
 
@@ -493,16 +493,16 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     /** Commits at once, and completes when all offsets before {@code end} are committed. Thread-safe. */
     Uni<Void> commit(TopicPartition partition, AckLedger ledger, long end) {
-        return bridge.uni(() -> brokers.patiently(() -> regularCommits.commitNow(partition, ledger, end))
-                .recover(failure -> RegularCommits.late(failure, partition, ledger, end)));
+        return bridge.uni(() -> brokers.withRetries(() -> periodicCommits.commitNow(partition, ledger, end))
+                .recover(failure -> PeriodicCommits.late(failure, partition, ledger, end)));
     }
 
     /** Commits these partitions for the last time. Later acknowledgements fail. */
-    private Future<Void> commitAtLast(Map<TopicPartition, Owned> partitions) {
+    private Future<Void> finalCommit(Map<TopicPartition, Owned> partitions) {
         Map<TopicPartition, AckLedger> ledgers = ledgers(partitions);
         ledgers.values().forEach(AckLedger::lose);
-        return Attempts.within(
-                vertx, LAST_COMMIT, brokers.patiently(LAST_COMMIT, () -> commits.commit(ledgers, protocol.seat())));
+        return Retries.within(
+                vertx, FINAL_COMMIT_TIMEOUT, brokers.withRetries(FINAL_COMMIT_TIMEOUT, () -> commits.commit(ledgers, protocol.handle())));
     }
 
     /**
@@ -514,9 +514,9 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         return session.addOffsets(membership.group()).compose(writer -> {
             Promise<Void> done = Promise.promise();
             bridge.own().runOnContext(here -> Future.succeededFuture()
-                    .compose(any -> brokers.patiently(LAST_WORK, () -> {
+                    .compose(any -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
                         check.run();
-                        return commits.commit(session.transactionalId(), writer, positions, protocol.seat());
+                        return commits.commit(session.transactionalId(), writer, positions, protocol.handle());
                     }))
                     .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
             return done.future();

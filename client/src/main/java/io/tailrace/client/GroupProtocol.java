@@ -28,7 +28,7 @@ interface GroupProtocol {
         void lose(String why);
 
         /** Finishes running work, commits, and revokes all partitions. */
-        Future<Void> giveBackAll();
+        Future<Void> revokeAll();
 
         /** Returns the member's partitions, including those that it is starting or revoking. */
         Map<TopicPartition, Uuid> owned();
@@ -37,7 +37,7 @@ interface GroupProtocol {
          * Returns true if the protocol should retry after this failure. Otherwise the member has handled it, usually by
          * failing the stream.
          */
-        boolean canPass(Throwable failure);
+        boolean shouldRetry(Throwable failure);
     }
 
     /**
@@ -47,19 +47,19 @@ interface GroupProtocol {
      * @param instanceId null unless the member is static
      * @param isChecked true if the coordinator checks the epoch in OffsetFetch requests
      */
-    record Seat(String memberId, int epoch, @Nullable String instanceId, boolean isChecked) {
+    record MemberHandle(String memberId, int epoch, @Nullable String instanceId, boolean isChecked) {
 
         /** Identifies a client outside the group. Coordinators accept its offsets only while the group is empty. */
-        static final Seat NONE = new Seat("", -1, null, false);
+        static final MemberHandle NONE = new MemberHandle("", -1, null, false);
     }
 
-    Seat seat();
+    MemberHandle handle();
 
     /** Sets the subscribed topics. The first call joins the group. */
     void subscribe(Collection<String> topics);
 
     /** Called after the member has revoked or started partitions. */
-    void moved(boolean hasGivenBack);
+    void moved(boolean hasRevoked);
 
     /** Leaves the group. A static member keeps its assignment until its session expires. */
     Future<Void> leave();

@@ -36,23 +36,23 @@ final class GroupRequests {
     private static final String DEAD = "Dead";
 
     private final Brokers brokers;
-    private final Questions questions;
+    private final RequestRetries requests;
 
     GroupRequests(Brokers brokers) {
         this.brokers = brokers;
-        this.questions = new Questions(brokers);
+        this.requests = new RequestRetries(brokers);
     }
 
     /** Lists the groups of all nodes, because each node knows only the groups that it coordinates. */
     Future<Set<String>> names() {
-        return brokers.patiently(brokers::members).compose(nodes -> {
+        return brokers.withRetries(brokers::members).compose(nodes -> {
             List<Future<ListGroupsResponseData>> asked = new ArrayList<>();
             nodes.keySet()
-                    .forEach(node -> asked.add(questions.ask(
+                    .forEach(node -> asked.add(requests.ask(
                             () -> brokers.node(node, Connections.ASK),
                             new ListGroupsRequestData(),
                             LIST_VERSION,
-                            answer -> Questions.refusal(answer.errorCode(), null))));
+                            response -> RequestRetries.refusal(response.errorCode(), null))));
             return Future.all(asked).map(all -> {
                 Set<String> names = new HashSet<>();
                 asked.forEach(one -> one.result().groups().forEach(group -> names.add(group.groupId())));
@@ -62,16 +62,16 @@ final class GroupRequests {
     }
 
     Future<Group> describe(String name) {
-        return questions
+        return requests
                 .<ConsumerGroupDescribeResponseData>ask(
                         () -> brokers.coordinator(name),
                         new ConsumerGroupDescribeRequestData().setGroupIds(List.of(name)),
                         CONSUMER_DESCRIBE_VERSION,
-                        answer -> refusal(
+                        response -> refusal(
                                 name,
-                                answer.groups().get(0).errorCode(),
-                                answer.groups().get(0).errorMessage()))
-                .map(answer -> group(answer.groups().get(0)))
+                                response.groups().get(0).errorCode(),
+                                response.groups().get(0).errorMessage()))
+                .map(response -> group(response.groups().get(0)))
                 .recover(failure ->
                         failure instanceof GroupIdNotFoundException || failure instanceof UnsupportedVersionException
                                 ? classic(name)
@@ -99,17 +99,17 @@ final class GroupRequests {
     }
 
     private Future<Group> classic(String name) {
-        return questions
+        return requests
                 .<DescribeGroupsResponseData>ask(
                         () -> brokers.coordinator(name),
                         new DescribeGroupsRequestData().setGroups(List.of(name)),
                         DESCRIBE_VERSION,
-                        answer -> answer.groups().get(0).groupState().equals(DEAD)
+                        response -> response.groups().get(0).groupState().equals(DEAD)
                                 ? new GroupIdNotFoundException("there is no group " + name)
-                                : refusal(name, answer.groups().get(0).errorCode(), null))
-                .map(answer -> {
+                                : refusal(name, response.groups().get(0).errorCode(), null))
+                .map(response -> {
                     DescribeGroupsResponseData.DescribedGroup found =
-                            answer.groups().get(0);
+                            response.groups().get(0);
                     return new Group(
                             name,
                             found.groupState(),
@@ -125,12 +125,12 @@ final class GroupRequests {
     }
 
     Future<Void> delete(String name) {
-        return questions
+        return requests
                 .<DeleteGroupsResponseData>ask(
                         () -> brokers.coordinator(name),
                         new DeleteGroupsRequestData().setGroupsNames(List.of(name)),
                         DELETE_VERSION,
-                        answer -> answer.results().stream()
+                        response -> response.results().stream()
                                 .flatMap(it -> Optional.ofNullable(refusal(name, it.errorCode(), null)).stream())
                                 .findFirst()
                                 .orElse(null))
@@ -141,7 +141,7 @@ final class GroupRequests {
         if (code == Errors.NOT_COORDINATOR.code()) {
             brokers.forgetCoordinator(group);
         }
-        return Questions.refusal(code, message);
+        return RequestRetries.refusal(code, message);
     }
 
     private GroupCommits commits(String group) {
@@ -149,7 +149,7 @@ final class GroupRequests {
     }
 
     Future<Map<TopicPartition, Long>> committed(String group) {
-        return brokers.patiently(() -> commits(group).committed(List.of()));
+        return brokers.withRetries(() -> commits(group).committed(List.of()));
     }
 
     Future<Map<TopicPartition, Long>> lag(String group) {
@@ -166,6 +166,6 @@ final class GroupRequests {
     }
 
     Future<Void> reset(String group, Map<TopicPartition, Long> offsets) {
-        return brokers.patiently(() -> commits(group).reset(offsets));
+        return brokers.withRetries(() -> commits(group).reset(offsets));
     }
 }

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 final class HealthCheck {
 
     /** Short enough for a readiness probe. */
-    private static final Duration AT_MOST = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private static final Future<Long> UNKNOWN = Future.failedFuture("not asked");
 
@@ -36,9 +36,9 @@ final class HealthCheck {
         Map<TopicPartition, Future<Long>> ends = new HashMap<>();
         reading.forEach(one -> ends.computeIfAbsent(
                 one.partition(),
-                partition -> Attempts.within(vertx, AT_MOST, offsets.find(partition, Start.latest()))));
+                partition -> Retries.within(vertx, TIMEOUT, offsets.find(partition, Start.latest()))));
         Future<?> reached = ends.isEmpty()
-                ? Attempts.within(vertx, AT_MOST, brokers.reach())
+                ? Retries.within(vertx, TIMEOUT, brokers.reach())
                 : Future.join(List.copyOf(ends.values()));
         return reached.transform(done -> Future.succeededFuture(new ClientHealth(
                 Optional.ofNullable(done.cause()).map(HealthCheck::explain),

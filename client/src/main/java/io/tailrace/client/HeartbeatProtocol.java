@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class HeartbeatProtocol implements GroupProtocol {
 
     private static final int VERSION = 1;
-    private static final int LEAVES = -1;
-    private static final int GOES_AWAY = -2;
+    private static final int LEAVE_EPOCH = -1;
+    private static final int STATIC_LEAVE_EPOCH = -2;
     private static final int REBALANCE_TIMEOUT_MS = 60_000;
     private static final long PAUSE_MS = 100;
     private static final long LONG_PAUSE_MS = 500;
@@ -38,7 +38,7 @@ final class HeartbeatProtocol implements GroupProtocol {
     private Map<Uuid, List<Integer>> target = Map.of();
     private int epoch;
     private long timer = -1;
-    private boolean isAsking;
+    private boolean isInFlight;
     private boolean isReported = true;
     private boolean isSubscribed;
     private boolean hasLeft;
@@ -52,35 +52,35 @@ final class HeartbeatProtocol implements GroupProtocol {
     }
 
     @Override
-    public Seat seat() {
-        return new Seat(id, epoch, instanceId, true);
+    public MemberHandle handle() {
+        return new MemberHandle(id, epoch, instanceId, true);
     }
 
     @Override
     public void subscribe(Collection<String> wanted) {
         topics = List.copyOf(wanted);
         isSubscribed = false;
-        beatIn(1);
+        scheduleHeartbeat(1);
     }
 
     @Override
-    public void moved(boolean hasGivenBack) {
+    public void moved(boolean hasRevoked) {
         isReported = false;
-        beatIn(1);
+        scheduleHeartbeat(1);
     }
 
     @Override
     public Future<Void> leave() {
         hasLeft = true;
         vertx.cancelTimer(timer);
-        return ask(request().setMemberEpoch(instanceId == null ? LEAVES : GOES_AWAY))
+        return ask(request().setMemberEpoch(instanceId == null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH))
                 .mapEmpty();
     }
 
-    private void beatIn(long ms) {
-        if (!hasLeft && !isAsking) {
+    private void scheduleHeartbeat(long ms) {
+        if (!hasLeft && !isInFlight) {
             vertx.cancelTimer(timer);
-            timer = vertx.setTimer(ms, due -> beat());
+            timer = vertx.setTimer(ms, due -> heartbeat());
         }
     }
 
@@ -97,7 +97,7 @@ final class HeartbeatProtocol implements GroupProtocol {
                 .compose(connection -> connection.<ConsumerGroupHeartbeatResponseData>ask(request, VERSION));
     }
 
-    private void beat() {
+    private void heartbeat() {
         ConsumerGroupHeartbeatRequestData request = request();
         if (epoch == 0) {
             request.setRebalanceTimeoutMs(REBALANCE_TIMEOUT_MS)
@@ -113,16 +113,16 @@ final class HeartbeatProtocol implements GroupProtocol {
         }
         isReported = true;
         isSubscribed = true;
-        isAsking = true;
+        isInFlight = true;
         ask(request).onComplete(done -> {
-            isAsking = false;
+            isInFlight = false;
             if (hasLeft) {
                 return;
             }
             if (done.succeeded()) {
                 take(done.result());
-            } else if (member.canPass(done.cause())) {
-                again();
+            } else if (member.shouldRetry(done.cause())) {
+                retry();
             }
         });
     }
@@ -136,41 +136,41 @@ final class HeartbeatProtocol implements GroupProtocol {
         return List.copyOf(byId.values());
     }
 
-    private void take(ConsumerGroupHeartbeatResponseData answer) {
-        Errors error = GroupProtocol.memberError(Errors.forCode(answer.errorCode()), epoch);
+    private void take(ConsumerGroupHeartbeatResponseData response) {
+        Errors error = GroupProtocol.memberError(Errors.forCode(response.errorCode()), epoch);
         switch (error) {
             case NONE -> {
                 member.joined();
-                epoch = answer.memberEpoch();
-                if (answer.assignment() != null) {
+                epoch = response.memberEpoch();
+                if (response.assignment() != null) {
                     Map<Uuid, List<Integer>> assigned = new HashMap<>();
-                    answer.assignment()
+                    response.assignment()
                             .topicPartitions()
                             .forEach(topic -> assigned.put(topic.topicId(), topic.partitions()));
                     target = assigned;
                     name(assigned);
                 }
-                beatIn(isReported && isSubscribed ? Math.max(1, answer.heartbeatIntervalMs()) : 1);
+                scheduleHeartbeat(isReported && isSubscribed ? Math.max(1, response.heartbeatIntervalMs()) : 1);
             }
             case FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID -> {
                 target = new HashMap<>();
                 epoch = 0;
                 member.lose(error.message());
-                beatIn(1);
+                scheduleHeartbeat(1);
             }
             default -> {
-                if (member.canPass(error.exception(answer.errorMessage()))) {
+                if (member.shouldRetry(error.exception(response.errorMessage()))) {
                     brokers.forgetCoordinator(group);
-                    again();
+                    retry();
                 }
             }
         }
     }
 
-    private void again() {
+    private void retry() {
         isReported = false;
         isSubscribed = false;
-        beatIn(PAUSE_MS);
+        scheduleHeartbeat(PAUSE_MS);
     }
 
     /** Resolves the topic ids of an assignment to names, and passes it to the member. */
@@ -185,7 +185,7 @@ final class HeartbeatProtocol implements GroupProtocol {
                         .forEach(partition -> wanted.put(new TopicPartition(name, partition), topic)));
                 member.assign(wanted);
             }
-            if (named.failed() ? member.canPass(named.cause()) : named.result().size() < assigned.size()) {
+            if (named.failed() ? member.shouldRetry(named.cause()) : named.result().size() < assigned.size()) {
                 vertx.setTimer(LONG_PAUSE_MS, due -> name(assigned)); // a topic was deleted, or the metadata does not have it yet
             }
         });

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Gets a new producer id whenever brokers have lost the sequence, which is enough to write each record once. It runs only on the
  * client's context.
  */
-final class Idempotence implements Identities {
+final class Idempotence implements IdentitySource {
 
     static final int INIT_PRODUCER_ID_VERSION = 4;
 
@@ -27,7 +27,7 @@ final class Idempotence implements Identities {
     @Override
     public Future<Identity> of(TopicPartition partition) {
         if (identity == null || identity.failed()) {
-            identity = brokers.patiently(() -> brokers.any()
+            identity = brokers.withRetries(() -> brokers.any()
                     .compose(connection -> connection.<InitProducerIdResponseData>ask(
                             new InitProducerIdRequestData()
                                     .setTransactionalId(null)
@@ -38,10 +38,10 @@ final class Idempotence implements Identities {
         return identity;
     }
 
-    static Future<Identity> identity(InitProducerIdResponseData answer) {
-        return answer.errorCode() == Errors.NONE.code()
-                ? Future.succeededFuture(new Identity(answer.producerId(), answer.producerEpoch()))
-                : Future.failedFuture(Errors.forCode(answer.errorCode()).exception());
+    static Future<Identity> identity(InitProducerIdResponseData response) {
+        return response.errorCode() == Errors.NONE.code()
+                ? Future.succeededFuture(new Identity(response.producerId(), response.producerEpoch()))
+                : Future.failedFuture(Errors.forCode(response.errorCode()).exception());
     }
 
     @Override

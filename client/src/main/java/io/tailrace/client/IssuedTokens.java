@@ -39,7 +39,7 @@ final class IssuedTokens implements Tokens {
     /** @param scope empty for the service's default scope */
     IssuedTokens(URI issuer, String client, String secret, String scope) {
         if (issuer.getHost() == null) {
-            throw new IllegalArgumentException("not the address of a log-in service: " + issuer);
+            throw new IllegalArgumentException("the token endpoint is not an absolute URL: " + issuer);
         }
         this.issuer = issuer;
         this.client = client;
@@ -48,7 +48,7 @@ final class IssuedTokens implements Tokens {
     }
 
     @Override
-    public synchronized Future<String> next(VertxInside vertx, Context own) {
+    public synchronized Future<String> next(VertxInternals vertx, Context own) {
         if (current == null || current.failed() || current.succeeded() && System.currentTimeMillis() > freshUntilMs) {
             current = ask(vertx);
         }
@@ -57,7 +57,7 @@ final class IssuedTokens implements Tokens {
         return token.future();
     }
 
-    private Future<String> ask(VertxInside vertx) {
+    private Future<String> ask(VertxInternals vertx) {
         HttpClient http = vertx.newHttpClient(new HttpClientOptions());
         String form = "grant_type=client_credentials" + (scope.isEmpty() ? "" : "&scope=" + encoded(scope));
         return http.request(HttpRequests.to(HttpMethod.POST, issuer)
@@ -66,7 +66,7 @@ final class IssuedTokens implements Tokens {
                         .putHeader("Content-Type", "application/x-www-form-urlencoded")
                         .putHeader("Accept", "application/json"))
                 .compose(request -> request.send(Buffer.buffer(form)))
-                .compose(answer -> answer.body().map(body -> read(answer.statusCode(), body)))
+                .compose(response -> response.body().map(body -> read(response.statusCode(), body)))
                 .eventually(() -> http.close());
     }
 
@@ -74,15 +74,15 @@ final class IssuedTokens implements Tokens {
         if (status == REQUEST_TIMEOUT || status == TOO_MANY_REQUESTS || status >= SERVER_ERROR) {
             throw new NetworkException("%s is not available: status %d".formatted(issuer, status));
         }
-        JsonObject answer = status == OK ? body.toJsonObject() : new JsonObject();
-        String token = answer.getString("access_token");
+        JsonObject response = status == OK ? body.toJsonObject() : new JsonObject();
+        String token = response.getString("access_token");
         if (token == null) {
-            throw new SaslAuthenticationException("%s gives %s no token: status %d".formatted(issuer, client, status));
+            throw new SaslAuthenticationException("%s has issued no token for %s: status %d".formatted(issuer, client, status));
         }
         // Microsoft Entra's v1 endpoint sends the number as a string.
-        long seconds = answer.getValue("expires_in") instanceof String text
+        long seconds = response.getValue("expires_in") instanceof String text
                 ? Long.parseLong(text.strip())
-                : answer.getLong("expires_in", 0L);
+                : response.getLong("expires_in", 0L);
         freshUntilMs = System.currentTimeMillis() + seconds * 800;
         return token;
     }

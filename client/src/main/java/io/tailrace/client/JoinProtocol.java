@@ -44,15 +44,15 @@ final class JoinProtocol implements GroupProtocol {
      * The timeout of JoinGroup. The coordinator waits for all members, which takes up to five minutes with the defaults
      * of Kafka's consumers.
      */
-    private static final Duration JOIN = Duration.ofMinutes(5).plusSeconds(5);
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(5).plusSeconds(5);
 
     private static final long HEARTBEAT_MS = 3_000;
     private static final long PAUSE_MS = 100;
 
     /** The leader checks for new partitions once in this many heartbeats. */
-    private static final int BEATS_TO_LOOK = 3;
+    private static final int HEARTBEATS_PER_METADATA_CHECK = 3;
 
-    private static final String CONSUMERS = "consumer";
+    private static final String PROTOCOL_TYPE = "consumer";
     private static final int NONE = -1;
 
     private final Vertx vertx;
@@ -69,10 +69,10 @@ final class JoinProtocol implements GroupProtocol {
     private int generation = NONE;
 
     /** The topics of all members and their partition counts, on which an assignment was based. */
-    private record Shared(Set<String> topics, Map<String, Integer> partitions) {}
+    private record AssignmentBasis(Set<String> topics, Map<String, Integer> partitions) {}
 
     /** The basis of the current assignment; null unless this member is the leader. */
-    private @Nullable Shared shared;
+    private @Nullable AssignmentBasis basis;
 
     /**
      * True if some member lacks cooperative rebalancing, so that all members revoke their partitions before they join.
@@ -81,7 +81,7 @@ final class JoinProtocol implements GroupProtocol {
 
     private boolean isJoining;
     private boolean joinsAgain;
-    private int beats;
+    private int heartbeats;
     private long timer = -1;
     private boolean hasLeft;
 
@@ -94,8 +94,8 @@ final class JoinProtocol implements GroupProtocol {
     }
 
     @Override
-    public Seat seat() {
-        return new Seat(memberId, generation, instanceId, false);
+    public MemberHandle handle() {
+        return new MemberHandle(memberId, generation, instanceId, false);
     }
 
     @Override
@@ -106,8 +106,8 @@ final class JoinProtocol implements GroupProtocol {
 
     /** Rejoins after a cooperative revocation, because only the next rebalance assigns the revoked partitions. */
     @Override
-    public void moved(boolean hasGivenBack) {
-        if (hasGivenBack && !isEager) {
+    public void moved(boolean hasRevoked) {
+        if (hasRevoked && !isEager) {
             join();
         }
     }
@@ -141,12 +141,12 @@ final class JoinProtocol implements GroupProtocol {
         isJoining = true;
         joinsAgain = false;
         vertx.cancelTimer(timer);
-        Future<Void> ready = isEager ? member.giveBackAll() : Future.succeededFuture();
+        Future<Void> ready = isEager ? member.revokeAll() : Future.succeededFuture();
         ready.compose(free -> brokers.coordinator(group, joins))
-                .compose(connection -> connection.<JoinGroupResponseData>ask(request(), JOIN_VERSION, JOIN))
-                .compose(answer -> answer.errorCode() == Errors.NONE.code()
-                        ? sync(answer)
-                        : Future.failedFuture(new Refusal(answer.errorCode(), answer.memberId())))
+                .compose(connection -> connection.<JoinGroupResponseData>ask(request(), JOIN_VERSION, JOIN_TIMEOUT))
+                .compose(response -> response.errorCode() == Errors.NONE.code()
+                        ? sync(response)
+                        : Future.failedFuture(new Refusal(response.errorCode(), response.memberId())))
                 .onComplete(done -> {
                     isJoining = false;
                     if (hasLeft) {
@@ -156,11 +156,11 @@ final class JoinProtocol implements GroupProtocol {
                         if (joinsAgain) {
                             join();
                         } else {
-                            beatIn(HEARTBEAT_MS);
+                            scheduleHeartbeat(HEARTBEAT_MS);
                         }
                     } else if (done.cause() instanceof Refusal refusal) {
                         refused(refusal);
-                    } else if (member.canPass(done.cause())) {
+                    } else if (member.shouldRetry(done.cause())) {
                         joinIn(PAUSE_MS);
                     }
                 });
@@ -173,13 +173,13 @@ final class JoinProtocol implements GroupProtocol {
                 .setGroupInstanceId(instanceId)
                 .setSessionTimeoutMs(SESSION_TIMEOUT_MS)
                 .setRebalanceTimeoutMs(REBALANCE_TIMEOUT_MS)
-                .setProtocolType(CONSUMERS);
-        byte[] wish = GroupAssignment.subscription(topics, member.owned().keySet(), generation);
+                .setProtocolType(PROTOCOL_TYPE);
+        byte[] subscription = GroupAssignment.subscription(topics, member.owned().keySet(), generation);
         for (String assignor : isEager
                 ? List.of(GroupAssignment.RANGE, GroupAssignment.COOPERATIVE)
                 : List.of(GroupAssignment.COOPERATIVE)) {
             request.protocols()
-                    .add(new JoinGroupRequestProtocol().setName(assignor).setMetadata(wish));
+                    .add(new JoinGroupRequestProtocol().setName(assignor).setMetadata(subscription));
         }
         return request;
     }
@@ -191,7 +191,7 @@ final class JoinProtocol implements GroupProtocol {
         boolean isLeader = joined.leader().equals(memberId);
         Future<List<SyncGroupRequestAssignment>> shares = isLeader ? share(joined) : Future.succeededFuture(List.of());
         if (!isLeader) {
-            shared = null;
+            basis = null;
         }
         return shares.compose(all -> brokers.coordinator(group, joins)
                         .compose(connection -> connection.<SyncGroupResponseData>ask(
@@ -200,16 +200,16 @@ final class JoinProtocol implements GroupProtocol {
                                         .setMemberId(memberId)
                                         .setGroupInstanceId(instanceId)
                                         .setGenerationId(generation)
-                                        .setProtocolType(CONSUMERS)
+                                        .setProtocolType(PROTOCOL_TYPE)
                                         .setProtocolName(joined.protocolName())
                                         .setAssignments(all),
                                 SYNC_VERSION)))
-                .compose(answer -> {
-                    if (answer.errorCode() != Errors.NONE.code()) {
-                        return Future.failedFuture(new Refusal(answer.errorCode(), memberId));
+                .compose(response -> {
+                    if (response.errorCode() != Errors.NONE.code()) {
+                        return Future.failedFuture(new Refusal(response.errorCode(), memberId));
                     }
                     Map<TopicPartition, Uuid> wanted = new HashMap<>();
-                    GroupAssignment.partitions(answer.assignment())
+                    GroupAssignment.partitions(response.assignment())
                             .forEach(partition -> wanted.put(partition, Uuid.ZERO_UUID));
                     member.assign(wanted);
                     return Future.succeededFuture();
@@ -221,7 +221,7 @@ final class JoinProtocol implements GroupProtocol {
         Future<Map<String, Integer>> counted =
                 all.isEmpty() ? Future.succeededFuture(Map.of()) : brokers.partitions(all);
         return counted.map(partitions -> {
-            shared = new Shared(all, partitions);
+            basis = new AssignmentBasis(all, partitions);
             return joined.skipAssignment()
                     ? List.of()
                     : GroupAssignment.share(joined.protocolName(), joined.members(), partitions);
@@ -249,11 +249,11 @@ final class JoinProtocol implements GroupProtocol {
                 join();
             }
             case REBALANCE_IN_PROGRESS -> join();
-            case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> startAnew(refusal.error);
+            case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> rejoinAsNew(refusal.error);
             case INCONSISTENT_GROUP_PROTOCOL -> {
                 if (isEager) {
-                    member.canPass(refusal.error.exception("the members of group " + group
-                            + " share out partitions in a way that this client does not" + " know"));
+                    member.shouldRetry(refusal.error.exception("the members of group " + group
+                            + " use a partition assignor that this client does not" + " know"));
                 } else {
                     isEager = true;
                     join();
@@ -261,14 +261,14 @@ final class JoinProtocol implements GroupProtocol {
             }
             default -> {
                 brokers.forgetCoordinator(group);
-                if (member.canPass(refusal.error.exception())) {
+                if (member.shouldRetry(refusal.error.exception())) {
                     joinIn(PAUSE_MS);
                 }
             }
         }
     }
 
-    private void startAnew(Errors why) {
+    private void rejoinAsNew(Errors why) {
         if (why == Errors.UNKNOWN_MEMBER_ID) {
             memberId = "";
         }
@@ -284,12 +284,12 @@ final class JoinProtocol implements GroupProtocol {
 
     // Heartbeats
 
-    private void beatIn(long ms) {
+    private void scheduleHeartbeat(long ms) {
         vertx.cancelTimer(timer);
-        timer = vertx.setTimer(ms, due -> beat());
+        timer = vertx.setTimer(ms, due -> heartbeat());
     }
 
-    private void beat() {
+    private void heartbeat() {
         int mine = generation;
         brokers.coordinator(group)
                 .compose(connection -> connection.<HeartbeatResponseData>ask(
@@ -304,23 +304,23 @@ final class JoinProtocol implements GroupProtocol {
                         return;
                     }
                     if (done.failed()) {
-                        if (member.canPass(done.cause())) {
-                            beatIn(PAUSE_MS);
+                        if (member.shouldRetry(done.cause())) {
+                            scheduleHeartbeat(PAUSE_MS);
                         }
                         return;
                     }
                     Errors error = Errors.forCode(done.result().errorCode());
                     switch (error) {
                         case NONE -> {
-                            beatIn(HEARTBEAT_MS);
-                            look();
+                            scheduleHeartbeat(HEARTBEAT_MS);
+                            checkPartitions();
                         }
                         case REBALANCE_IN_PROGRESS -> join();
-                        case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> startAnew(error);
+                        case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> rejoinAsNew(error);
                         default -> {
                             brokers.forgetCoordinator(group);
-                            if (member.canPass(error.exception())) {
-                                beatIn(PAUSE_MS);
+                            if (member.shouldRetry(error.exception())) {
+                                scheduleHeartbeat(PAUSE_MS);
                             }
                         }
                     }
@@ -328,11 +328,11 @@ final class JoinProtocol implements GroupProtocol {
     }
 
     /** Rejoins if the partition counts have changed, so that the group assigns the new partitions. */
-    private void look() {
-        Shared before = shared;
-        if (before != null && !before.topics().isEmpty() && ++beats % BEATS_TO_LOOK == 0) {
+    private void checkPartitions() {
+        AssignmentBasis before = basis;
+        if (before != null && !before.topics().isEmpty() && ++heartbeats % HEARTBEATS_PER_METADATA_CHECK == 0) {
             brokers.partitions(before.topics()).onSuccess(now -> {
-                if (before.equals(shared) && !before.partitions().equals(now)) {
+                if (before.equals(basis) && !before.partitions().equals(now)) {
                     join();
                 }
             });

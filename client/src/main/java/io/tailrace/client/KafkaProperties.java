@@ -99,7 +99,7 @@ public final class KafkaProperties {
             case "latest" -> Start.latest();
             default -> {
                 if (!it.startsWith("by_duration:")) {
-                    throw new IllegalArgumentException("neither earliest nor latest nor by_duration:");
+                    throw new IllegalArgumentException("expected earliest, latest or by_duration:");
                 }
                 yield Start.ago(Duration.parse(it.substring("by_duration:".length())));
             }
@@ -123,7 +123,7 @@ public final class KafkaProperties {
         String id = text("transactional.id", "");
         return id.isEmpty()
                 ? producer
-                : producer.withTransactions(id, duration("transaction.timeout.ms", Producer.LONGEST_TRANSACTION));
+                : producer.withTransactions(id, duration("transaction.timeout.ms", Producer.DEFAULT_TRANSACTION_TIMEOUT));
     }
 
     /**
@@ -147,8 +147,8 @@ public final class KafkaProperties {
     }
 
     @SuppressWarnings("unchecked") // the application is responsible for the type of the class that it names
-    private <T> T make(String name, Class<?> usual) {
-        Object given = all.getOrDefault(name, usual);
+    private <T> T make(String name, Class<?> defaultValue) {
+        Object given = all.getOrDefault(name, defaultValue);
         try {
             ClassLoader users = Thread.currentThread().getContextClassLoader();
             Class<?> type = given instanceof Class<?> known
@@ -159,22 +159,22 @@ public final class KafkaProperties {
                             users == null ? KafkaProperties.class.getClassLoader() : users);
             return (T) type.getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException e) {
-            throw new IllegalArgumentException(name + ": cannot make a " + given, e);
+            throw new IllegalArgumentException(name + ": cannot instantiate " + given, e);
         }
     }
 
-    private Duration duration(String name, Duration usual) {
-        return read(name, usual, it -> Duration.ofMillis(Long.parseLong(it)));
+    private Duration duration(String name, Duration defaultValue) {
+        return read(name, defaultValue, it -> Duration.ofMillis(Long.parseLong(it)));
     }
 
-    private String text(String name, String usual) {
-        return read(name, usual, it -> it);
+    private String text(String name, String defaultValue) {
+        return read(name, defaultValue, it -> it);
     }
 
-    private <T> T read(String name, T usual, Function<String, T> parse) {
+    private <T> T read(String name, T defaultValue, Function<String, T> parse) {
         @Nullable Object given = all.get(name);
         if (given == null || text(given).isBlank()) {
-            return usual;
+            return defaultValue;
         }
         try {
             return parse.apply(text(given).trim());

@@ -9,11 +9,11 @@ package io.tailrace.client;
 abstract sealed class KafkasCompression<T extends Enum<T>> permits ClientOptions {
 
     /** Returns a constant of {@code T}. The type is {@code Object}, because the verifier would load a narrower type. */
-    abstract Object inKafkasWords();
+    abstract Object kafkaCompressionType();
 
     /** Returns the compression of produced batches, as the {@code CompressionType} of kafka-clients 4.4. */
     @SuppressWarnings("unchecked") // ClientOptions returns a constant of its T
     public T compression() {
-        return (T) inKafkasWords();
+        return (T) kafkaCompressionType();
     }
 }

@@ -13,42 +13,42 @@ final class Lanes<L, T> {
     /** An item to process, and the lane to pass to {@link #done} afterwards. */
     record Job<L, T>(L lane, T item) {}
 
-    private final int parallel;
+    private final int parallelism;
     private final Map<L, Deque<T>> waiting = new HashMap<>();
 
     /** The lanes that have a waiting item and no running one. */
     private final Deque<L> ready = new ArrayDeque<>();
 
-    private int inWork;
+    private int running;
 
-    Lanes(int parallel) {
-        this.parallel = parallel;
+    Lanes(int parallelism) {
+        this.parallelism = parallelism;
     }
 
     void add(L lane, T item) {
-        Deque<T> line = waiting.get(lane);
-        if (line == null) {
-            line = new ArrayDeque<>(2);
-            waiting.put(lane, line);
+        Deque<T> queue = waiting.get(lane);
+        if (queue == null) {
+            queue = new ArrayDeque<>(2);
+            waiting.put(lane, queue);
             ready.add(lane);
         }
-        line.add(item);
+        queue.add(item);
     }
 
     /** Returns the next job, or null if no lane is ready or the parallelism is reached. */
     @Nullable
     Job<L, T> next() {
-        if (inWork >= parallel || ready.isEmpty()) {
+        if (running >= parallelism || ready.isEmpty()) {
             return null;
         }
         L lane = ready.remove();
-        inWork++;
+        running++;
         return new Job<>(lane, waiting.getOrDefault(lane, new ArrayDeque<>()).remove());
     }
 
     /** Notes that the lane's running item has finished. */
     void done(L lane) {
-        inWork--;
+        running--;
         if (waiting.getOrDefault(lane, new ArrayDeque<>()).isEmpty()) {
             waiting.remove(lane);
         } else {

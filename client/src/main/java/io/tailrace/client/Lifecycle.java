@@ -44,7 +44,7 @@ final class Lifecycle {
         }
     }
 
-    private static final Duration LEAVE = Duration.ofSeconds(5);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Vertx vertx;
     private final Brokers brokers;
@@ -78,7 +78,7 @@ final class Lifecycle {
         if (!user.owner().equals(own.owner())) {
             unhook.put(
                     stream,
-                    VertxInside.of(user.owner())
+                    VertxInternals.of(user.owner())
                             .beforeClose(done -> own.runOnContext(
                                     go -> stream.stopWithVertx(vertxIsClosed()).onComplete(stopped -> done.run()))));
         }
@@ -128,11 +128,11 @@ final class Lifecycle {
     }
 
     /**
-     * @param atMost the timeout for running work; zero stops it at once. Members always leave their groups, and get
+     * @param timeout the timeout for running work; zero stops it at once. Members always leave their groups, and get
      *     extra time for that if it is zero
      */
-    Future<Void> close(Duration atMost) {
-        return close(atMost, new IllegalStateException("the client is closed"), Part::stop);
+    Future<Void> close(Duration timeout) {
+        return close(timeout, new IllegalStateException("the client is closed"), Part::stop);
     }
 
     /** Closes the client because Vert.x is closing, or the verticle that created the client is undeployed. */
@@ -140,15 +140,15 @@ final class Lifecycle {
         return close(Duration.ZERO, vertxIsClosed(), Part::stopWithVertx);
     }
 
-    private Future<Void> close(Duration atMost, Throwable cause, BiFunction<Part, Throwable, Future<Void>> stop) {
+    private Future<Void> close(Duration timeout, Throwable cause, BiFunction<Part, Throwable, Future<Void>> stop) {
         if (closed == null) {
             streamsRefused = cause;
-            boolean isPatient = atMost.compareTo(Duration.ZERO) > 0;
-            Duration toLeave = isPatient && atMost.dividedBy(4).compareTo(LEAVE) < 0 ? atMost.dividedBy(4) : LEAVE;
-            Future<Void> finished = isPatient
-                    ? Attempts.within(
+            boolean isGraceful = timeout.compareTo(Duration.ZERO) > 0;
+            Duration toLeave = isGraceful && timeout.dividedBy(4).compareTo(LEAVE_TIMEOUT) < 0 ? timeout.dividedBy(4) : LEAVE_TIMEOUT;
+            Future<Void> finished = isGraceful
+                    ? Retries.within(
                             vertx,
-                            atMost.minus(toLeave),
+                            timeout.minus(toLeave),
                             all(streams, Part::finish).eventually(() -> {
                                 recordsRefused = cause;
                                 return all(writers, Part::finish);
@@ -157,7 +157,7 @@ final class Lifecycle {
             closed = finished.transform(late -> {
                         recordsRefused = cause;
                         Future<Void> written = all(writers, writer -> writer.stop(cause));
-                        return Attempts.within(
+                        return Retries.within(
                                 vertx,
                                 toLeave,
                                 Future.join(written, all(streams, stream -> stop.apply(stream, cause))));

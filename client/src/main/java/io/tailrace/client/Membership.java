@@ -103,8 +103,8 @@ public final class Membership {
     }
 
     /** Lets the program seek, pause and resume while the stream is open. */
-    public Membership steeredBy(Steering wheel) {
-        return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, wheel, listener);
+    public Membership steeredBy(Steering steering) {
+        return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, steering, listener);
     }
 
     /**

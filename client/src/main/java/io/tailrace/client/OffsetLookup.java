@@ -36,7 +36,7 @@ final class OffsetLookup {
         String group = start.group();
         return group == null || partitions.isEmpty()
                 ? Future.succeededFuture(start)
-                : brokers.patiently(() -> new GroupCommits(brokers, group, Start.earliest(), partition -> false)
+                : brokers.withRetries(() -> new GroupCommits(brokers, group, Start.earliest(), partition -> false)
                                 .committed(partitions))
                         .map(Start::at);
     }
@@ -52,7 +52,7 @@ final class OffsetLookup {
     }
 
     Future<Long> find(TopicPartition partition, Start start) {
-        return brokers.patiently(() -> findNow(partition, start));
+        return brokers.withRetries(() -> findNow(partition, start));
     }
 
     /** Like {@link #find(TopicPartition, Start)}, without retries. */
@@ -77,9 +77,9 @@ final class OffsetLookup {
                                                 .setPartitionIndex(partition.partition())
                                                 .setTimestamp(start.timestamp()))))),
                         LIST_OFFSETS_VERSION))
-                .compose(answer -> {
+                .compose(response -> {
                     ListOffsetsPartitionResponse found =
-                            answer.topics().get(0).partitions().get(0);
+                            response.topics().get(0).partitions().get(0);
                     if (found.errorCode() != Errors.NONE.code()) {
                         return Future.failedFuture(
                                 Errors.forCode(found.errorCode()).exception());

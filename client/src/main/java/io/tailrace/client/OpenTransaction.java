@@ -2,7 +2,7 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
-import io.tailrace.client.Transactor.Turn;
+import io.tailrace.client.Transactor.Transaction;
 import java.util.Map;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -38,16 +38,16 @@ public final class OpenTransaction<K, V> {
     }
 
     /** Returns a view whose writes go directly to the open transaction. */
-    static <K, V> OpenTransaction<K, V> of(Bridge bridge, Turn turn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+    static <K, V> OpenTransaction<K, V> of(Bridge bridge, Transaction txn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
         Target direct = new Target() {
             @Override
             public Uni<RecordMetadata> write(Outgoing record) {
-                return bridge.uni(() -> turn.write(record));
+                return bridge.uni(() -> txn.write(record));
             }
 
             @Override
             public void addOffsets(java.util.function.Consumer<TransactedOffsets> add) {
-                add.accept(turn.offsets());
+                add.accept(txn.offsets());
             }
         };
         return new OpenTransaction<>(direct, encoder);

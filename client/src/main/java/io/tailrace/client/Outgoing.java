@@ -60,7 +60,7 @@ final class Outgoing {
         return new Outgoing(topic, partition, timestampMs, key, value, headers);
     }
 
-    void isSentFor(Receipt who) {
+    void setReceipt(Receipt who) {
         receipt = who;
     }
 

@@ -31,7 +31,7 @@ final class PartitionQueue {
     private int nextSequence;
     private @Nullable Batch sending;
     private List<Outgoing> cancelled = new ArrayList<>();
-    private boolean isOnItsWay;
+    private boolean isInFlight;
 
     /** True if a broker may have received the batch. */
     private boolean isSent;
@@ -77,7 +77,7 @@ final class PartitionQueue {
     /** Returns the batch to retry, or else a new batch. Returns null if there is none, or if a batch is in flight. */
     @Nullable
     Batch next(long deadlineMs) {
-        if (isOnItsWay) {
+        if (isInFlight) {
             return null;
         }
         if (sending != null && !isSent) {
@@ -98,7 +98,7 @@ final class PartitionQueue {
             sending = wanted.isEmpty() ? null : new Batch(identity, nextSequence, deadlineMs, wanted);
             isSent = false;
         }
-        isOnItsWay = sending != null;
+        isInFlight = sending != null;
         return sending;
     }
 
@@ -142,7 +142,7 @@ final class PartitionQueue {
 
     /** Makes the current batch available for a retry. */
     void again() {
-        isOnItsWay = false;
+        isInFlight = false;
     }
 
     /** Removes the current batch after the broker has acknowledged it, and advances the sequence. */
@@ -202,10 +202,10 @@ final class PartitionQueue {
     private Batch take() {
         Batch mine = sending;
         if (mine == null) {
-            throw new IllegalStateException("no batch of " + partition + " is on its way");
+            throw new IllegalStateException("no batch of " + partition + " is in flight");
         }
         sending = null;
-        isOnItsWay = false;
+        isInFlight = false;
         return mine;
     }
 

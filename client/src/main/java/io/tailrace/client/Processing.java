@@ -32,7 +32,7 @@ public final class Processing<K, V> {
     private static final int DEFAULT_PARALLELISM = 16;
 
     /** Runs the work: record by record, in batches or in transactions. */
-    interface Way<K, V> {
+    interface Strategy<K, V> {
 
         /** @return completes when the stream does, and fails with the first failure that no rule handles */
         Future<Void> run(Plan<K, V> plan, GroupMember member, RecordWork<K, V> records);
@@ -48,7 +48,7 @@ public final class Processing<K, V> {
     static final class Plan<K, V> {
 
         private final Membership membership;
-        private @Nullable Way<K, V> way;
+        private @Nullable Strategy<K, V> strategy;
         private Kind kind = Kind.RECORDS;
         private @Nullable Integer parallelism;
         private @Nullable Integer maxBatches;
@@ -56,13 +56,13 @@ public final class Processing<K, V> {
         private OnFailure onFailure = OnFailure.DEFAULT;
         private @Nullable Duration timeout;
 
-        private Plan(Membership membership, @Nullable Way<K, V> way) {
+        private Plan(Membership membership, @Nullable Strategy<K, V> strategy) {
             this.membership = membership;
-            this.way = way;
+            this.strategy = strategy;
         }
 
         private Plan<K, V> copy() {
-            Plan<K, V> copy = new Plan<>(membership, way);
+            Plan<K, V> copy = new Plan<>(membership, strategy);
             copy.kind = kind;
             copy.parallelism = parallelism;
             copy.maxBatches = maxBatches;
@@ -77,8 +77,8 @@ public final class Processing<K, V> {
         }
 
         @Nullable
-        Way<K, V> way() {
-            return way;
+        Strategy<K, V> strategy() {
+            return strategy;
         }
 
         int parallelism() {
@@ -112,10 +112,10 @@ public final class Processing<K, V> {
         this.runner = runner;
     }
 
-    /** @param way null if the application passes the work later */
+    /** @param strategy null if the application passes the work later */
     static <K, V> Processing<K, V> of(
-            Membership membership, @Nullable Way<K, V> way, Function<Plan<K, V>, Uni<Void>> runner) {
-        return new Processing<>(new Plan<>(membership, way), runner);
+            Membership membership, @Nullable Strategy<K, V> strategy, Function<Plan<K, V>, Uni<Void>> runner) {
+        return new Processing<>(new Plan<>(membership, strategy), runner);
     }
 
     private Processing<K, V> with(java.util.function.Consumer<Plan<K, V>> change) {
@@ -124,14 +124,14 @@ public final class Processing<K, V> {
         return new Processing<>(next, runner);
     }
 
-    private Processing<K, V> with(Kind kind, Way<K, V> way) {
+    private Processing<K, V> with(Kind kind, Strategy<K, V> strategy) {
         if (plan.kind != Kind.RECORDS && plan.kind != kind) {
             throw new IllegalStateException(
                     "inBatches and inTransactions each have their own work, and one of them would never run: use inTransactionalBatches");
         }
         return with(next -> {
             next.kind = kind;
-            next.way = way;
+            next.strategy = strategy;
         });
     }
 
@@ -281,7 +281,7 @@ public final class Processing<K, V> {
      * @return completes when the client closes gracefully, and fails with the first failure that no rule handles
      */
     public Uni<Void> run() {
-        if (plan.way == null) {
+        if (plan.strategy == null) {
             throw new IllegalStateException("there is no work: give it to process, inBatches or inTransactions");
         }
         if (plan.maxBatches != null && plan.kind != Kind.BATCHES) {

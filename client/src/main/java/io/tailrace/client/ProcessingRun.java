@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class ProcessingRun<K, V> {
 
     /** A partition is paused when this many of its records wait, and resumed at half that number. */
-    private static final int MANY = 1_000;
+    private static final int MAX_WAITING = 1_000;
 
     /** How long work that completes synchronously may occupy the event loop before other tasks run. */
     static final long TURN_NANOS = 1_000_000;
@@ -94,7 +94,7 @@ final class ProcessingRun<K, V> {
     private void add(Delivered delivered) {
         Origin origin = delivered.records().origin();
         for (Record each : delivered.records().all()) {
-            if (waiting.merge(origin.partition(), 1, Integer::sum) == MANY) {
+            if (waiting.merge(origin.partition(), 1, Integer::sum) == MAX_WAITING) {
                 own.runOnContext(there -> member.hold(origin.partition(), this));
             }
             RawRecord record = RawRecord.copy(origin, each);
@@ -123,7 +123,7 @@ final class ProcessingRun<K, V> {
 
     private void begin(Job<Object, Item> job) {
         TopicPartition partition = partition(job.item());
-        if (waiting.merge(partition, -1, Integer::sum) == MANY / 2) {
+        if (waiting.merge(partition, -1, Integer::sum) == MAX_WAITING / 2) {
             own.runOnContext(there -> member.release(partition, this));
         }
         if (!end.future().isComplete() && job.item().ledger().begin()) {

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Producer<K, V> {
 
-    static final Duration LONGEST_TRANSACTION = Duration.ofSeconds(45);
+    static final Duration DEFAULT_TRANSACTION_TIMEOUT = Duration.ofSeconds(45);
 
     private final Bridge bridge;
     private final Writer writer;
-    private final Sending<K, V> sending;
+    private final SendQueue<K, V> sending;
     private final Serializer<K> keys;
     private final Serializer<V> values;
     private final Transactions transactions;
@@ -35,11 +35,11 @@ public final class Producer<K, V> {
     interface Transactions {
 
         /** @param id null to generate a unique id */
-        Transactor of(@Nullable String id, Duration longest);
+        Transactor of(@Nullable String id, Duration timeout);
     }
 
     Producer(Bridge bridge, Writer writer, Serializer<K> keys, Serializer<V> values, Transactions transactions) {
-        this(bridge, writer, keys, values, transactions, transactions.of(null, LONGEST_TRANSACTION));
+        this(bridge, writer, keys, values, transactions, transactions.of(null, DEFAULT_TRANSACTION_TIMEOUT));
     }
 
     private Producer(
@@ -53,7 +53,7 @@ public final class Producer<K, V> {
         this.transactor = transactor;
         this.bridge = bridge;
         this.writer = writer;
-        this.sending = new Sending<>(bridge, writer, this::encode);
+        this.sending = new SendQueue<>(bridge, writer, this::encode);
         this.keys = keys;
         this.values = values;
     }
@@ -117,10 +117,10 @@ public final class Producer<K, V> {
      *     acknowledged record now belongs to another member or is delivered again
      */
     public <T> Uni<T> inTransaction(Function<OpenTransaction<K, V>, Uni<T>> work) {
-        return inTurn(turn -> work.apply(OpenTransaction.of(bridge, turn, this::encode)));
+        return inTransactionWith(txn -> work.apply(OpenTransaction.of(bridge, txn, this::encode)));
     }
 
-    <T> Uni<T> inTurn(Function<Transactor.Turn, Uni<T>> work) {
+    <T> Uni<T> inTransactionWith(Function<Transactor.Transaction, Uni<T>> work) {
         return Uni.createFrom().deferred(() -> new TransactedWork(bridge, bridge.caller(), transactor).run(work));
     }
 

@@ -31,11 +31,11 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
     /** Ordered for fairness: a partition moves to the end when it returns records. */
     private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
 
-    private final Arrived arrived = new Arrived();
+    private final FetchBuffer arrived = new FetchBuffer();
 
     private final Fetcher fetcher;
     private final Predicate<KafkaException> skips;
-    private final Asker<List<RawRecords>> asker = new Asker<>();
+    private final PendingPoll<List<RawRecords>> poll = new PendingPoll<>();
     private @Nullable Throwable failure;
     private boolean isBounded;
     private boolean ended;
@@ -134,7 +134,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
 
     /** Ends the reader after the subscriber has cancelled. */
     void cancel() {
-        asker.leave();
+        poll.cancel();
         end();
     }
 
@@ -143,7 +143,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
     public Future<Void> finish() {
         isBounded = true;
         end();
-        asker.answer(List.of());
+        poll.complete(List.of());
         return Future.succeededFuture();
     }
 
@@ -170,7 +170,7 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         if (failure == null && !ended) {
             failure = cause;
             end();
-            asker.fail(cause);
+            poll.fail(cause);
         }
     }
 
@@ -201,21 +201,21 @@ final class Reader implements Lifecycle.Part, Steering.Steered {
         if (failure != null) {
             return Future.failedFuture(failure);
         }
-        if (isThrough()) {
+        if (isExhausted()) {
             return Future.succeededFuture(records);
         }
-        return asker.ask();
+        return poll.await();
     }
 
-    private boolean isThrough() {
+    private boolean isExhausted() {
         return isBounded && cursors.isEmpty() && arrived.isEmpty();
     }
 
     private void deliver() {
-        if (asker.isWaiting()) {
+        if (poll.isWaiting()) {
             List<RawRecords> records = take();
-            if (!records.isEmpty() || isThrough()) {
-                asker.answer(records);
+            if (!records.isEmpty() || isExhausted()) {
+                poll.complete(records);
             }
         }
     }

@@ -2,7 +2,7 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.subscription.UniEmitter;
-import io.tailrace.client.Transactor.Turn;
+import io.tailrace.client.Transactor.Transaction;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -14,7 +14,7 @@ final class RunTransaction {
     /** Bounds the outputs that a run keeps for a repetition. */
     private static final long MAX_BYTES = 32 << 20;
 
-    final Turn turn;
+    final Transaction txn;
     final Backlog.Admission admission;
     final TransactionPace pace;
 
@@ -29,15 +29,15 @@ final class RunTransaction {
     private boolean isEnding;
     private boolean isAbortPlanned;
 
-    RunTransaction(Turn turn, UniEmitter<? super Void> outcome, Backlog.Admission admission, TransactionPace pace) {
-        this.turn = turn;
+    RunTransaction(Transaction txn, UniEmitter<? super Void> outcome, Backlog.Admission admission, TransactionPace pace) {
+        this.txn = txn;
         this.outcome = outcome;
         this.admission = admission;
         this.pace = pace;
     }
 
     boolean isOpen() {
-        return !isEnding && turn.isOpen();
+        return !isEnding && txn.isOpen();
     }
 
     long ageNanos() {
@@ -73,7 +73,7 @@ final class RunTransaction {
 
             for (Backlog.Task task : backlog.finished()) {
                 task.records.forEach(
-                        record -> turn.offsets().add(member, backlog.ledger, backlog.partition, record.offset()));
+                        record -> txn.offsets().add(member, backlog.ledger, backlog.partition, record.offset()));
             }
         }
         isEnding = true;

@@ -55,16 +55,16 @@ final class SaslLogin {
                 && !login.mechanism().equals(ClientSecurity.OAUTHBEARER)
                 && !ScramMechanism.isScram(login.mechanism())) {
             return Future.failedFuture(
-                    new UnsupportedSaslMechanismException(login.mechanism() + " is not known to this client"));
+                    new UnsupportedSaslMechanismException(login.mechanism() + " is not supported by this client"));
         }
         return connection
                 .<SaslHandshakeResponseData>ask(
                         new SaslHandshakeRequestData().setMechanism(login.mechanism()), HANDSHAKE_VERSION)
-                .compose(answer -> {
-                    Errors error = Errors.forCode(answer.errorCode());
+                .compose(response -> {
+                    Errors error = Errors.forCode(response.errorCode());
                     if (error != Errors.NONE) {
                         return Future.failedFuture(error.exception(
-                                "the broker takes " + answer.mechanisms() + ", not " + login.mechanism()));
+                                "the broker accepts " + response.mechanisms() + ", not " + login.mechanism()));
                     }
                     return switch (login.mechanism()) {
                         case PLAIN -> plain();
@@ -79,16 +79,16 @@ final class SaslLogin {
      * Sends a token (RFC 7628). A broker that rejects it may first send the reason, which the client must acknowledge.
      */
     private Future<Void> bearer(String mine) {
-        return show(("n,,\1auth=Bearer " + mine + "\1\1").getBytes(UTF_8))
-                .compose(answer -> answer.length == 0
+        return authenticate(("n,,\1auth=Bearer " + mine + "\1\1").getBytes(UTF_8))
+                .compose(response -> response.length == 0
                         ? Future.succeededFuture()
-                        : show(new byte[] {1})
+                        : authenticate(new byte[] {1})
                                 .compose(refused -> Future.failedFuture(
-                                        new SaslAuthenticationException(new String(answer, UTF_8)))));
+                                        new SaslAuthenticationException(new String(response, UTF_8)))));
     }
 
     private Future<Void> plain() {
-        return show(("\0" + login.user() + "\0" + login.password()).getBytes(UTF_8))
+        return authenticate(("\0" + login.user() + "\0" + login.password()).getBytes(UTF_8))
                 .mapEmpty();
     }
 
@@ -107,7 +107,7 @@ final class SaslLogin {
         return vertx.executeBlocking(() -> client.evaluateChallenge(challenge), false)
                 .compose(token -> client.isComplete()
                         ? Future.succeededFuture()
-                        : show(token).compose(answer -> step(client, answer)));
+                        : authenticate(token).compose(response -> step(client, response)));
     }
 
     private void answerCallbacks(Callback[] callbacks) {
@@ -121,16 +121,16 @@ final class SaslLogin {
         }
     }
 
-    private Future<byte[]> show(byte[] token) {
+    private Future<byte[]> authenticate(byte[] token) {
         return connection
                 .<SaslAuthenticateResponseData>ask(
                         new SaslAuthenticateRequestData().setAuthBytes(token), AUTHENTICATE_VERSION)
-                .compose(answer -> {
-                    lifetimeMs = answer.sessionLifetimeMs();
-                    return answer.errorCode() == Errors.NONE.code()
-                            ? Future.succeededFuture(answer.authBytes())
+                .compose(response -> {
+                    lifetimeMs = response.sessionLifetimeMs();
+                    return response.errorCode() == Errors.NONE.code()
+                            ? Future.succeededFuture(response.authBytes())
                             : Future.failedFuture(
-                                    Errors.forCode(answer.errorCode()).exception(answer.errorMessage()));
+                                    Errors.forCode(response.errorCode()).exception(response.errorMessage()));
                 });
     }
 }

@@ -17,10 +17,10 @@ public final class SharedRecord<K, V> {
 
     private final ConsumerRecord<K, V> record;
     private final int deliveries;
-    private final SharingSession.Held held;
+    private final SharingSession.Acquired held;
     private final Bridge bridge;
 
-    SharedRecord(ConsumerRecord<K, V> record, int deliveries, SharingSession.Held held, Bridge bridge) {
+    SharedRecord(ConsumerRecord<K, V> record, int deliveries, SharingSession.Acquired held, Bridge bridge) {
         this.record = record;
         this.deliveries = deliveries;
         this.held = held;
@@ -38,29 +38,29 @@ public final class SharedRecord<K, V> {
 
     /** Marks the record as processed. */
     public Uni<Void> accept() {
-        return say(SharingSession.ACCEPT);
+        return acknowledge(SharingSession.ACCEPT);
     }
 
     /** Releases the record, so that the group delivers it again to any member. */
     public Uni<Void> release() {
-        return say(SharingSession.RELEASE);
+        return acknowledge(SharingSession.RELEASE);
     }
 
     /**
      * Rejects the record, so that it is not delivered again. It goes to the group's dead letter topic, if there is one.
      */
     public Uni<Void> reject() {
-        return say(SharingSession.REJECT);
+        return acknowledge(SharingSession.REJECT);
     }
 
     /** Restarts the record's lock timeout. Requires Tailrace, or Kafka 4.3 or newer. */
     public Uni<Void> renew() {
-        return say(SharingSession.RENEW);
+        return acknowledge(SharingSession.RENEW);
     }
 
-    private Uni<Void> say(byte type) {
+    private Uni<Void> acknowledge(byte type) {
         Promise<Void> confirmed = Promise.promise();
-        bridge.own().runOnContext(go -> held.say(type, confirmed));
+        bridge.own().runOnContext(go -> held.acknowledge(type, confirmed));
         return bridge.uni(confirmed::future);
     }
 }

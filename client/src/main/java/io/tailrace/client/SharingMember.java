@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class SharingMember implements Lifecycle.Part {
 
     private static final int VERSION = 1;
-    private static final int LEAVES = -1;
+    private static final int LEAVE_EPOCH = -1;
     private static final long PAUSE_MS = 100;
-    private static final Duration LEAVE = Duration.ofSeconds(5);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Vertx vertx;
     private final Brokers brokers;
@@ -41,14 +41,14 @@ final class SharingMember implements Lifecycle.Part {
     private final List<String> topics;
     private final String id = Uuid.randomUuid().toString();
     private final Map<Integer, SharingSession> sessions = new HashMap<>();
-    private final Deque<List<SharingSession.Held>> arrived = new ArrayDeque<>();
-    private final Asker<List<SharingSession.Held>> asker = new Asker<>();
+    private final Deque<List<SharingSession.Acquired>> arrived = new ArrayDeque<>();
+    private final PendingPoll<List<SharingSession.Acquired>> poll = new PendingPoll<>();
     private Map<TopicPartition, Uuid> assigned = Map.of();
     private @Nullable Throwable failure;
     private @Nullable Future<Void> left;
     private int epoch;
     private long timer = -1;
-    private boolean isSpread;
+    private boolean isRouting;
     private boolean isEnding;
 
     SharingMember(Vertx vertx, Brokers brokers, String group, List<String> topics) {
@@ -69,12 +69,12 @@ final class SharingMember implements Lifecycle.Part {
     // Membership
 
     void join() {
-        beatIn(1);
+        scheduleHeartbeat(1);
     }
 
-    private void beatIn(long ms) {
+    private void scheduleHeartbeat(long ms) {
         vertx.cancelTimer(timer);
-        timer = vertx.setTimer(ms, due -> beat());
+        timer = vertx.setTimer(ms, due -> sendHeartbeat());
     }
 
     private Future<ShareGroupHeartbeatResponseData> heartbeat(int withEpoch) {
@@ -85,38 +85,38 @@ final class SharingMember implements Lifecycle.Part {
                 .setSubscribedTopicNames(withEpoch == 0 ? topics : null);
         return brokers.coordinator(group)
                 .compose(connection -> connection.<ShareGroupHeartbeatResponseData>ask(request, VERSION))
-                .compose(answer -> answer.errorCode() == Errors.NONE.code()
-                        ? Future.succeededFuture(answer)
-                        : Future.failedFuture(Errors.forCode(answer.errorCode()).exception(answer.errorMessage())));
+                .compose(response -> response.errorCode() == Errors.NONE.code()
+                        ? Future.succeededFuture(response)
+                        : Future.failedFuture(Errors.forCode(response.errorCode()).exception(response.errorMessage())));
     }
 
-    private void beat() {
+    private void sendHeartbeat() {
         heartbeat(epoch).onComplete(done -> {
             if (left != null) {
                 return;
             }
             if (done.succeeded()) {
-                ShareGroupHeartbeatResponseData answer = done.result();
-                epoch = answer.memberEpoch();
-                if (answer.assignment() != null) {
+                ShareGroupHeartbeatResponseData response = done.result();
+                epoch = response.memberEpoch();
+                if (response.assignment() != null) {
                     Map<Uuid, List<Integer>> next = new HashMap<>();
-                    answer.assignment()
+                    response.assignment()
                             .topicPartitions()
                             .forEach(topic -> next.put(topic.topicId(), topic.partitions()));
                     assign(next);
                 }
-                beatIn(Math.max(1, answer.heartbeatIntervalMs()));
+                scheduleHeartbeat(Math.max(1, response.heartbeatIntervalMs()));
                 return;
             }
             switch (GroupProtocol.memberError(Errors.forException(done.cause()), epoch)) {
                 case FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID -> {
                     epoch = 0;
-                    beatIn(1);
+                    scheduleHeartbeat(1);
                 }
                 default -> {
-                    if (Attempts.isPassing(done.cause())) {
+                    if (Retries.isRetriable(done.cause())) {
                         brokers.forgetCoordinator(group);
-                        beatIn(PAUSE_MS);
+                        scheduleHeartbeat(PAUSE_MS);
                     } else {
                         fail(done.cause());
                     }
@@ -138,23 +138,23 @@ final class SharingMember implements Lifecycle.Part {
             named.result().forEach((topic, name) -> next.getOrDefault(topic, List.of())
                     .forEach(partition -> partitions.put(new TopicPartition(name, partition), topic)));
             assigned = partitions;
-            spread();
+            routeToLeaders();
         });
     }
 
     // Brokers
 
     /** Assigns each partition to the session with its leader. */
-    private void spread() {
-        if (isSpread || left != null) {
+    private void routeToLeaders() {
+        if (isRouting || left != null) {
             return;
         }
-        isSpread = true;
+        isRouting = true;
         Set<String> names = new HashSet<>();
         assigned.keySet().forEach(partition -> names.add(partition.topic()));
         Future.join(names.stream().map(name -> brokers.topic(name, false)).toList())
                 .onComplete(known -> {
-                    isSpread = false;
+                    isRouting = false;
                     if (left != null) {
                         return;
                     }
@@ -175,26 +175,26 @@ final class SharingMember implements Lifecycle.Part {
                                     node, first -> new SharingSession(vertx, brokers, this, node)));
                     sessions.forEach((node, session) -> session.want(byLeader.getOrDefault(node, Map.of())));
                     if (!isWhole) {
-                        spreadIn(PAUSE_MS);
+                        scheduleRouting(PAUSE_MS);
                     }
                 });
     }
 
-    private void spreadIn(long ms) {
-        vertx.setTimer(ms, due -> spread());
+    private void scheduleRouting(long ms) {
+        vertx.setTimer(ms, due -> routeToLeaders());
     }
 
     /** Looks up the leaders of these partitions again. */
     void moved(Collection<TopicPartition> partitions) {
         partitions.forEach(partition -> brokers.forget(partition.topic()));
-        spreadIn(PAUSE_MS);
+        scheduleRouting(PAUSE_MS);
     }
 
     void lost(SharingSession session, Throwable why) {
         boolean isForgotten = why instanceof ShareSessionNotFoundException
                 || why instanceof InvalidShareSessionEpochException
                 || why instanceof ShareSessionLimitReachedException;
-        if (isForgotten || Attempts.isPassing(why)) {
+        if (isForgotten || Retries.isRetriable(why)) {
             moved(assigned.keySet());
         } else {
             fail(why);
@@ -205,17 +205,17 @@ final class SharingMember implements Lifecycle.Part {
 
     /** Returns true if the subscriber waits for records. No records are acquired without demand. */
     boolean wantsRecords() {
-        return asker.isWaiting() && !isEnding;
+        return poll.isWaiting() && !isEnding;
     }
 
-    void arrived(List<SharingSession.Held> records) {
-        if (!asker.answer(records)) {
+    void arrived(List<SharingSession.Acquired> records) {
+        if (!poll.complete(records)) {
             arrived.add(records); // another broker has already satisfied the demand
         }
     }
 
     /** Returns the next records as soon as there are some, or an empty list when the client closes. */
-    Future<List<SharingSession.Held>> next() {
+    Future<List<SharingSession.Acquired>> next() {
         if (failure != null) {
             return Future.failedFuture(failure);
         }
@@ -225,15 +225,15 @@ final class SharingMember implements Lifecycle.Part {
         if (!arrived.isEmpty()) {
             return Future.succeededFuture(arrived.remove());
         }
-        Future<List<SharingSession.Held>> answer = asker.ask();
-        sessions.values().forEach(SharingSession::turnSoon);
-        return answer;
+        Future<List<SharingSession.Acquired>> response = poll.await();
+        sessions.values().forEach(SharingSession::scheduleNext);
+        return response;
     }
 
     private void fail(Throwable cause) {
         if (failure == null && left == null) {
             failure = cause;
-            asker.fail(cause);
+            poll.fail(cause);
         }
     }
 
@@ -243,7 +243,7 @@ final class SharingMember implements Lifecycle.Part {
     @Override
     public Future<Void> finish() {
         isEnding = true;
-        asker.answer(List.of());
+        poll.complete(List.of());
         return idle().eventually(this::leave);
     }
 
@@ -265,7 +265,7 @@ final class SharingMember implements Lifecycle.Part {
     @Override
     public Future<Void> stopWithVertx(Throwable cause) {
         isEnding = true;
-        asker.answer(List.of());
+        poll.complete(List.of());
         return leave();
     }
 
@@ -281,8 +281,8 @@ final class SharingMember implements Lifecycle.Part {
             Future<Void> leaveSent = Future.join(closed)
                     .transform(any -> epoch == 0
                             ? Future.succeededFuture()
-                            : heartbeat(LEAVES).mapEmpty());
-            Attempts.within(vertx, LEAVE, leaveSent).onComplete(any -> gone.complete());
+                            : heartbeat(LEAVE_EPOCH).mapEmpty());
+            Retries.within(vertx, LEAVE_TIMEOUT, leaveSent).onComplete(any -> gone.complete());
         }
         return left;
     }

@@ -43,27 +43,27 @@ final class SharingSession {
     static final byte RENEW = 4;
 
     private static final int VERSION = 2;
-    private static final int CLOSES = -1;
+    private static final int FINAL_EPOCH = -1;
     private static final byte RECORD_LIMIT = 1;
     private static final int WAIT_MS = 500;
 
     /** The fetch wait while the application holds records, because their acknowledgements queue behind the fetch. */
     private static final int SHORT_WAIT_MS = 50;
 
-    private static final int MOST_RECORDS = 100;
-    private static final int MOST_BYTES = 1 << 20;
+    private static final int MAX_RECORDS = 100;
+    private static final int MAX_BYTES = 1 << 20;
 
     /** A record that the broker has locked for this member. */
-    final class Held {
+    final class Acquired {
 
         private final TopicPartition partition;
         private final Uuid topic;
         private final RawRecord record;
         private final int deliveries;
         private final int connection;
-        private boolean isAnswered;
+        private boolean isAcknowledged;
 
-        private Held(TopicPartition partition, Uuid topic, RawRecord record, int deliveries) {
+        private Acquired(TopicPartition partition, Uuid topic, RawRecord record, int deliveries) {
             this.partition = partition;
             this.topic = topic;
             this.record = record;
@@ -79,24 +79,24 @@ final class SharingSession {
             return deliveries;
         }
 
-        void say(byte type, Promise<Void> confirmed) {
-            if (isAnswered || connection != connections) {
+        void acknowledge(byte type, Promise<Void> confirmed) {
+            if (isAcknowledged || connection != connections) {
                 confirmed.fail(new InvalidRecordStateException(
-                        isAnswered
-                                ? "something else was said of the record before"
-                                : "the connection was lost, and with it the lock: the record comes again"));
+                        isAcknowledged
+                                ? "the record is already accepted, released or rejected"
+                                : "the lock was lost with the connection; the record is delivered again"));
                 return;
             }
             if (type != RENEW) {
-                isAnswered = true;
+                isAcknowledged = true;
                 open--;
             }
-            said.add(new Said(partition, topic, record.offset(), type, confirmed));
-            turnSoon();
+            acknowledgements.add(new Acknowledgement(partition, topic, record.offset(), type, confirmed));
+            scheduleNext();
         }
     }
 
-    private record Said(TopicPartition partition, Uuid topic, long offset, byte type, Promise<Void> confirmed) {}
+    private record Acknowledgement(TopicPartition partition, Uuid topic, long offset, byte type, Promise<Void> confirmed) {}
 
     private final Vertx vertx;
     private final Brokers brokers;
@@ -105,14 +105,14 @@ final class SharingSession {
     private final Use use = new Use("share", true);
     private final Map<TopicPartition, Uuid> inSession = new HashMap<>();
     private Map<TopicPartition, Uuid> wanted = Map.of();
-    private List<Said> said = new ArrayList<>();
+    private List<Acknowledgement> acknowledgements = new ArrayList<>();
 
     /** The number of lost connections. A record's lock ends with the connection on which it was acquired. */
     private int connections;
 
     private int epoch;
     private int open;
-    private boolean isAsking;
+    private boolean isInFlight;
     private boolean isScheduled;
     private boolean isClosed;
 
@@ -130,25 +130,25 @@ final class SharingSession {
 
     void want(Map<TopicPartition, Uuid> partitions) {
         wanted = partitions;
-        turnSoon();
+        scheduleNext();
     }
 
     /** Schedules the next request in a later task, so that consecutive acknowledgements share it. */
-    void turnSoon() {
+    void scheduleNext() {
         if (!isScheduled && !isClosed) {
             isScheduled = true;
             vertx.getOrCreateContext().runOnContext(go -> {
                 isScheduled = false;
-                turn();
+                sendNext();
             });
         }
     }
 
-    private void turn() {
-        if (isAsking || isClosed) {
+    private void sendNext() {
+        if (isInFlight || isClosed) {
             return;
         }
-        if (!said.isEmpty()) {
+        if (!acknowledgements.isEmpty()) {
             acknowledge(epoch);
         } else if (member.wantsRecords() && !(wanted.isEmpty() && inSession.isEmpty())) {
             fetch();
@@ -158,17 +158,17 @@ final class SharingSession {
     // Acknowledgements
 
     private Future<Void> acknowledge(int withEpoch) {
-        List<Said> now = said;
-        said = new ArrayList<>();
-        isAsking = true;
+        List<Acknowledgement> now = acknowledgements;
+        acknowledgements = new ArrayList<>();
+        isInFlight = true;
         return brokers.node(node, use)
                 .compose(connection -> connection.<ShareAcknowledgeResponseData>ask(request(withEpoch, now), VERSION))
                 .onComplete(done -> {
-                    isAsking = false;
+                    isInFlight = false;
                     if (done.succeeded() && done.result().errorCode() == Errors.NONE.code()) {
                         epoch++;
-                        answer(now, done.result());
-                        turnSoon();
+                        response(now, done.result());
+                        scheduleNext();
                     } else {
                         Throwable why = done.failed()
                                 ? done.cause()
@@ -181,21 +181,21 @@ final class SharingSession {
                 .mapEmpty();
     }
 
-    private ShareAcknowledgeRequestData request(int withEpoch, List<Said> all) {
+    private ShareAcknowledgeRequestData request(int withEpoch, List<Acknowledgement> all) {
         ShareAcknowledgeRequestData request = new ShareAcknowledgeRequestData()
                 .setGroupId(member.group())
                 .setMemberId(member.id())
                 .setShareSessionEpoch(withEpoch)
                 .setIsRenewAck(all.stream().anyMatch(each -> each.type() == RENEW));
-        Map<TopicPartition, List<Said>> byPartition = new HashMap<>();
+        Map<TopicPartition, List<Acknowledgement>> byPartition = new HashMap<>();
         all.forEach(each -> byPartition
                 .computeIfAbsent(each.partition(), first -> new ArrayList<>())
                 .add(each));
         byPartition.forEach((partition, mine) -> {
             AcknowledgePartition to = new AcknowledgePartition().setPartitionIndex(partition.partition());
-            mine.sort(Comparator.comparingLong(Said::offset));
+            mine.sort(Comparator.comparingLong(Acknowledgement::offset));
             AcknowledgementBatch row = null;
-            for (Said each : mine) {
+            for (Acknowledgement each : mine) {
                 if (row == null || row.lastOffset() + 1 != each.offset()) {
                     row = new AcknowledgementBatch()
                             .setFirstOffset(each.offset())
@@ -215,10 +215,10 @@ final class SharingSession {
         return request;
     }
 
-    private void answer(List<Said> all, ShareAcknowledgeResponseData answer) {
+    private void response(List<Acknowledgement> all, ShareAcknowledgeResponseData response) {
         Set<TopicPartition> moved = new HashSet<>();
-        for (Said each : all) {
-            Errors error = error(answer, each);
+        for (Acknowledgement each : all) {
+            Errors error = error(response, each);
             if (error == Errors.NONE) {
                 each.confirmed().complete();
             } else {
@@ -233,12 +233,12 @@ final class SharingSession {
         }
     }
 
-    private static Errors error(ShareAcknowledgeResponseData answer, Said said) {
-        var topic = answer.responses().find(said.topic());
+    private static Errors error(ShareAcknowledgeResponseData response, Acknowledgement acknowledgements) {
+        var topic = response.responses().find(acknowledgements.topic());
         return topic == null
                 ? Errors.NONE
                 : topic.partitions().stream()
-                        .filter(it -> it.partitionIndex() == said.partition().partition())
+                        .filter(it -> it.partitionIndex() == acknowledgements.partition().partition())
                         .map(it -> Errors.forCode(it.errorCode()))
                         .findFirst()
                         .orElse(Errors.NONE);
@@ -255,9 +255,9 @@ final class SharingSession {
                 .setShareSessionEpoch(epoch)
                 .setMaxWaitMs(open > 0 ? SHORT_WAIT_MS : WAIT_MS)
                 .setMinBytes(1)
-                .setMaxBytes(MOST_BYTES)
-                .setMaxRecords(MOST_RECORDS)
-                .setBatchSize(MOST_RECORDS)
+                .setMaxBytes(MAX_BYTES)
+                .setMaxRecords(MAX_RECORDS)
+                .setBatchSize(MAX_RECORDS)
                 .setShareAcquireMode(RECORD_LIMIT);
         wanted.forEach((partition, id) -> {
             if (!inSession.containsKey(partition)) {
@@ -277,11 +277,11 @@ final class SharingSession {
         }
         inSession.keySet().removeAll(forgotten);
         inSession.putAll(wanted);
-        isAsking = true;
+        isInFlight = true;
         brokers.node(node, use)
                 .compose(connection -> connection.<ShareFetchResponseData>ask(request, VERSION))
                 .onComplete(done -> {
-                    isAsking = false;
+                    isInFlight = false;
                     if (isClosed) {
                         return;
                     }
@@ -293,16 +293,16 @@ final class SharingSession {
                     } else {
                         epoch++;
                         take(done.result());
-                        turnSoon();
+                        scheduleNext();
                     }
                 });
     }
 
-    private void take(ShareFetchResponseData answer) {
-        List<Held> got = new ArrayList<>();
+    private void take(ShareFetchResponseData response) {
+        List<Acquired> got = new ArrayList<>();
         Set<TopicPartition> moved = new HashSet<>();
         Map.copyOf(inSession).forEach((partition, id) -> {
-            var topic = answer.responses().find(id);
+            var topic = response.responses().find(id);
             if (topic != null) {
                 for (PartitionData data : topic.partitions()) {
                     if (data.partitionIndex() == partition.partition()) {
@@ -329,7 +329,7 @@ final class SharingSession {
      * acknowledged as a gap.
      */
     private void unpack(
-            TopicPartition partition, Uuid topic, MemoryRecords bytes, List<AcquiredRecords> acquired, List<Held> got) {
+            TopicPartition partition, Uuid topic, MemoryRecords bytes, List<AcquiredRecords> acquired, List<Acquired> got) {
         Map<Long, RawRecord> found = new HashMap<>();
         long first = acquired.isEmpty() ? 0 : acquired.get(0).firstOffset();
         PackedRecords packed = new PackedRecords(partition, first, Long.MAX_VALUE, bytes, List.of());
@@ -348,9 +348,9 @@ final class SharingSession {
             for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
                 RawRecord record = found.get(offset);
                 if (record == null) {
-                    said.add(new Said(partition, topic, offset, GAP, Promise.promise()));
+                    acknowledgements.add(new Acknowledgement(partition, topic, offset, GAP, Promise.promise()));
                 } else {
-                    got.add(new Held(partition, topic, record, range.deliveryCount()));
+                    got.add(new Acquired(partition, topic, record, range.deliveryCount()));
                 }
             }
         }
@@ -366,8 +366,8 @@ final class SharingSession {
         epoch = 0;
         open = 0;
         inSession.clear();
-        List<Said> left = said;
-        said = new ArrayList<>();
+        List<Acknowledgement> left = acknowledgements;
+        acknowledgements = new ArrayList<>();
         left.forEach(each -> each.confirmed().fail(why));
         // Closing the connection makes the broker release the locks at once.
         brokers.release(use);
@@ -384,7 +384,7 @@ final class SharingSession {
         isClosed = true;
         connections++;
         open = 0;
-        Future<Void> closed = epoch == 0 ? Future.succeededFuture() : acknowledge(CLOSES);
+        Future<Void> closed = epoch == 0 ? Future.succeededFuture() : acknowledge(FINAL_EPOCH);
         return closed.transform(any -> {
             brokers.release(use);
             return Future.succeededFuture();

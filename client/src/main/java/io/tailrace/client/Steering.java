@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Seeks, pauses and resumes one open stream. Pass it to the stream and keep a reference. Thread-safe.
  *
  * <pre>{@code
- * Steering wheel = new Steering();
- * consumer.read("orders", Start.latest(), wheel).subscribe().with(this::show);
- * wheel.seek(new TopicPartition("orders", 0), Start.ago(Duration.ofMinutes(5))).subscribe().with(done -> {});
+ * Steering steering = new Steering();
+ * consumer.read("orders", Start.latest(), steering).subscribe().with(this::show);
+ * steering.seek(new TopicPartition("orders", 0), Start.ago(Duration.ofMinutes(5))).subscribe().with(done -> {});
  * }</pre>
  *
  * <p>All methods fail with an {@link IllegalStateException} if no stream is open, or if the stream does not read the
@@ -107,7 +107,7 @@ public final class Steering {
         return Uni.createFrom().deferred(() -> {
             Open now = open;
             return now == null
-                    ? Uni.createFrom().failure(new IllegalStateException("no stream is open that this steers"))
+                    ? Uni.createFrom().failure(new IllegalStateException("this Steering has no open stream"))
                     : now.bridge().uni(() -> work.apply(now));
         });
     }
@@ -116,7 +116,7 @@ public final class Steering {
 
     void begin(Bridge bridge, OffsetLookup offsets, Steered stream) {
         if (open != null) {
-            throw new IllegalStateException("another open stream is steered by this");
+            throw new IllegalStateException("this Steering already belongs to another open stream");
         }
         open = new Open(bridge, offsets, stream);
     }

@@ -33,7 +33,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
     /** The number of records that are requested and not yet passed to the writer. */
     private int expected;
 
-    private long underWay;
+    private long inFlight;
     private long written;
     private boolean isComplete;
     private boolean waitsForRoom;
@@ -80,7 +80,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
             own.runOnContext(go -> fail(unserializable));
             return;
         }
-        encoded.isSentFor(this);
+        encoded.setReceipt(this);
         arrived.add(encoded);
         if (scheduled.compareAndSet(false, true)) {
             own.runOnContext(go -> {
@@ -110,7 +110,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
         for (Outgoing next = arrived.peek(); next != null && writer.hasRoomFor(next); next = arrived.peek()) {
             arrived.remove();
             expected--;
-            underWay++;
+            inFlight++;
             writer.write(next);
         }
         if (!arrived.isEmpty() && !waitsForRoom) {
@@ -120,7 +120,7 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
                 write();
             });
         }
-        if (isComplete && arrived.isEmpty() && underWay == 0) {
+        if (isComplete && arrived.isEmpty() && inFlight == 0) {
             end.complete(written);
         } else if (!isComplete && arrived.isEmpty() && expected <= PORTION / 2) {
             int more = PORTION - expected;
@@ -132,9 +132,9 @@ final class StreamWriter<T> implements Flow.Subscriber<T>, Outgoing.Receipt, Lif
 
     @Override
     public void written(RecordMetadata where) {
-        underWay--;
+        inFlight--;
         written++;
-        if (underWay == 0 || !arrived.isEmpty()) {
+        if (inFlight == 0 || !arrived.isEmpty()) {
             write();
         }
     }

@@ -32,25 +32,25 @@ public final class TailraceClient {
     /**
      * Added to the transaction timeout that brokers get, so that the client aborts a slow transaction before they do.
      */
-    private static final Duration SPARE = Duration.ofSeconds(15);
+    private static final Duration BROKER_TIMEOUT_MARGIN = Duration.ofSeconds(15);
 
     private final Bridge bridge;
     private final ClientOptions options;
     private final Brokers brokers;
     private final Lifecycle lifecycle;
     private final Vertx vertx;
-    private final VertxInside inside;
+    private final VertxInternals internals;
     private final Map<String, Gateway> gateways = new ConcurrentHashMap<>();
     private final Runnable unhook;
 
     private TailraceClient(Vertx vertx, ClientOptions options) {
         this.vertx = vertx;
-        this.inside = VertxInside.of(vertx);
-        this.bridge = new Bridge(inside);
+        this.internals = VertxInternals.of(vertx);
+        this.bridge = new Bridge(internals);
         this.options = options;
-        this.brokers = new Brokers(vertx, inside, options);
+        this.brokers = new Brokers(vertx, internals, options);
         this.lifecycle = new Lifecycle(vertx, brokers);
-        this.unhook = inside.beforeClose(done -> bridge.own().runOnContext(go -> lifecycle
+        this.unhook = internals.beforeClose(done -> bridge.own().runOnContext(go -> lifecycle
                 .closeWithVertx()
                 .eventually(() -> closeGateways())
                 .onComplete(closed -> done.run())));
@@ -66,15 +66,15 @@ public final class TailraceClient {
         return new Producer<>(bridge, new Writer(vertx, brokers, options, lifecycle), keys, values, this::transactor);
     }
 
-    private Transactor transactor(@Nullable String id, Duration longest) {
+    private Transactor transactor(@Nullable String id, Duration timeout) {
         TransactionSession session = new TransactionSession(
                 vertx,
                 brokers,
                 id == null ? options.clientId() + "-" + UUID.randomUUID() : id,
                 id != null,
-                longest.plus(SPARE));
+                timeout.plus(BROKER_TIMEOUT_MARGIN));
         return new Transactor(
-                vertx, lifecycle, session, longest, () -> new Writer(vertx, brokers, options, lifecycle, session));
+                vertx, lifecycle, session, timeout, () -> new Writer(vertx, brokers, options, lifecycle, session));
     }
 
     public <K, V> Consumer<K, V> consumer(Deserializer<K> keys, Deserializer<V> values) {
@@ -89,7 +89,7 @@ public final class TailraceClient {
      */
     public <K, V> CurrentValues<K, V> currentValues(String urls, Serializer<K> keys, Deserializer<V> values) {
         Gateway gateway = gateways.computeIfAbsent(
-                urls, added -> new Gateway(urls, inside, bridge.own(), brokers, options.security()));
+                urls, added -> new Gateway(urls, internals, bridge.own(), brokers, options.security()));
         return new CurrentValues<>(bridge, gateway, keys, values);
     }
 

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 interface Tokens {
 
     /** Returns a token. The call and its result run on the client's context. */
-    Future<String> next(VertxInside vertx, Context own);
+    Future<String> next(VertxInternals vertx, Context own);
 
     static Tokens from(Supplier<Uni<String>> supplier) {
         return (vertx, own) -> {

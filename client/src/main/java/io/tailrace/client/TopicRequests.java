@@ -55,24 +55,24 @@ final class TopicRequests {
     private static final byte DELETE = 1;
 
     private final Brokers brokers;
-    private final Questions questions;
+    private final RequestRetries requests;
 
     TopicRequests(Brokers brokers) {
         this.brokers = brokers;
-        this.questions = new Questions(brokers);
+        this.requests = new RequestRetries(brokers);
     }
 
     Future<Set<String>> names() {
-        return brokers.patiently(() -> brokers.partitions(List.of())).map(Map::keySet);
+        return brokers.withRetries(() -> brokers.partitions(List.of())).map(Map::keySet);
     }
 
     Future<List<Node>> nodes() {
-        return brokers.patiently(brokers::members).map(nodes -> List.copyOf(nodes.values()));
+        return brokers.withRetries(brokers::members).map(nodes -> List.copyOf(nodes.values()));
     }
 
     Future<TopicDescription> describe(String name) {
-        return brokers.patiently(() -> brokers.describe(name)).compose(topic -> {
-            Throwable refusal = Questions.refusal(topic.errorCode(), "there is no topic " + name);
+        return brokers.withRetries(() -> brokers.describe(name)).compose(topic -> {
+            Throwable refusal = RequestRetries.refusal(topic.errorCode(), "there is no topic " + name);
             return refusal == null
                     ? brokers.members().map(nodes -> description(topic, nodes))
                     : Future.failedFuture(refusal);
@@ -103,10 +103,10 @@ final class TopicRequests {
                 topic.configs().add(new CreatableTopicConfig().setName(key).setValue(value)));
         CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
         request.topics().add(topic);
-        return questions
+        return requests
                 .<CreateTopicsResponseData>ask(
-                        brokers::controller, request, CREATE_VERSION, answer -> answer.topics().stream()
-                                .map(it -> Optional.ofNullable(Questions.refusal(it.errorCode(), it.errorMessage())))
+                        brokers::controller, request, CREATE_VERSION, response -> response.topics().stream()
+                                .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
                                 .flatMap(Optional::stream)
                                 .findFirst()
                                 .orElse(null))
@@ -114,15 +114,15 @@ final class TopicRequests {
     }
 
     Future<Void> delete(String name) {
-        return questions
+        return requests
                 .<DeleteTopicsResponseData>ask(
                         brokers::controller,
                         new DeleteTopicsRequestData()
                                 .setTopicNames(List.of(name))
                                 .setTimeoutMs(TIMEOUT_MS),
                         DELETE_VERSION,
-                        answer -> answer.responses().stream()
-                                .map(it -> Optional.ofNullable(Questions.refusal(it.errorCode(), it.errorMessage())))
+                        response -> response.responses().stream()
+                                .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
                                 .flatMap(Optional::stream)
                                 .findFirst()
                                 .orElse(null))
@@ -134,10 +134,10 @@ final class TopicRequests {
         CreatePartitionsRequestData request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
         request.topics()
                 .add(new CreatePartitionsTopic().setName(name).setCount(all).setAssignments(null));
-        return questions
+        return requests
                 .<CreatePartitionsResponseData>ask(
-                        brokers::controller, request, CREATE_PARTITIONS_VERSION, answer -> answer.results().stream()
-                                .map(it -> Optional.ofNullable(Questions.refusal(it.errorCode(), it.errorMessage())))
+                        brokers::controller, request, CREATE_PARTITIONS_VERSION, response -> response.results().stream()
+                                .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
                                 .flatMap(Optional::stream)
                                 .findFirst()
                                 .orElse(null))
@@ -156,7 +156,7 @@ final class TopicRequests {
 
     Future<Void> deleteRecords(Map<TopicPartition, Long> before) {
         List<Future<DeleteRecordsResponseData>> asked = new ArrayList<>();
-        before.forEach((partition, offset) -> asked.add(questions.ask(
+        before.forEach((partition, offset) -> asked.add(requests.ask(
                 () -> leader(partition),
                 new DeleteRecordsRequestData()
                         .setTimeoutMs(TIMEOUT_MS)
@@ -166,9 +166,9 @@ final class TopicRequests {
                                         .setPartitionIndex(partition.partition())
                                         .setOffset(offset))))),
                 DELETE_RECORDS_VERSION,
-                answer -> answer.topics().stream()
+                response -> response.topics().stream()
                         .flatMap(topic -> topic.partitions().stream())
-                        .map(it -> Optional.ofNullable(Questions.refusal(it.errorCode(), null)))
+                        .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), null)))
                         .flatMap(Optional::stream)
                         .findFirst()
                         .orElse(null))));
@@ -179,7 +179,7 @@ final class TopicRequests {
         return brokers.topic(partition.topic(), false).compose(known -> {
             Integer leader = brokers.leader(partition);
             return leader == null || leader < 0
-                    ? Future.failedFuture(new LeaderNotAvailableException("nobody leads " + partition))
+                    ? Future.failedFuture(new LeaderNotAvailableException("there is no leader for " + partition))
                     : brokers.node(leader, Connections.ASK);
         });
     }
@@ -187,28 +187,28 @@ final class TopicRequests {
     // Settings
 
     /** Returns a connection to a broker that has the settings. Only a node itself has its own settings. */
-    private Future<Connection> whoKnows(byte type, String name) {
+    private Future<Connection> connectionFor(byte type, String name) {
         return type == NODE
                 ? brokers.members().compose(known -> brokers.node(Integer.parseInt(name), Connections.ASK))
                 : brokers.any();
     }
 
     Future<Map<String, String>> settings(byte type, String name) {
-        return questions
+        return requests
                 .<DescribeConfigsResponseData>ask(
-                        () -> whoKnows(type, name),
+                        () -> connectionFor(type, name),
                         new DescribeConfigsRequestData()
                                 .setResources(List.of(new DescribeConfigsResource()
                                         .setResourceType(type)
                                         .setResourceName(name)
                                         .setConfigurationKeys(null))),
                         DESCRIBE_CONFIGS_VERSION,
-                        answer -> answer.results().stream()
-                                .map(it -> Optional.ofNullable(Questions.refusal(it.errorCode(), it.errorMessage())))
+                        response -> response.results().stream()
+                                .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
                                 .flatMap(Optional::stream)
                                 .findFirst()
                                 .orElse(null))
-                .map(answer -> answer.results().get(0).configs().stream()
+                .map(response -> response.results().get(0).configs().stream()
                         .filter(setting -> setting.value() != null)
                         .collect(Collectors.toMap(setting -> setting.name(), setting -> setting.value())));
     }
@@ -223,13 +223,13 @@ final class TopicRequests {
                         .setValue(value.orElse(null))));
         IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
         request.resources().add(resource);
-        return questions
+        return requests
                 .<IncrementalAlterConfigsResponseData>ask(
-                        () -> type == NODE ? whoKnows(type, name) : brokers.controller(),
+                        () -> type == NODE ? connectionFor(type, name) : brokers.controller(),
                         request,
                         ALTER_CONFIGS_VERSION,
-                        answer -> answer.responses().stream()
-                                .map(it -> Optional.ofNullable(Questions.refusal(it.errorCode(), it.errorMessage())))
+                        response -> response.responses().stream()
+                                .map(it -> Optional.ofNullable(RequestRetries.refusal(it.errorCode(), it.errorMessage())))
                                 .flatMap(Optional::stream)
                                 .findFirst()
                                 .orElse(null))

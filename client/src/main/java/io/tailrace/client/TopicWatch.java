@@ -22,17 +22,17 @@ import org.slf4j.LoggerFactory;
 final class TopicWatch {
 
     private static final Logger log = LoggerFactory.getLogger(TopicWatch.class);
-    private static final long LOOK_MS = 5_000;
+    private static final long POLL_INTERVAL_MS = 5_000;
 
     private final Vertx vertx;
     private final Brokers brokers;
     private final Membership membership;
 
     /** The partition count of each topic when the member started, where it is known. */
-    private final Map<String, Integer> atFirst = new HashMap<>();
+    private final Map<String, Integer> initialPartitions = new HashMap<>();
 
     private Map<String, Integer> found = Map.of();
-    private boolean hasLooked;
+    private boolean hasPolled;
     private long timer = -1;
     private boolean hasEnded;
 
@@ -48,24 +48,24 @@ final class TopicWatch {
      */
     void begin(Consumer<Set<String>> wanted, Consumer<Throwable> failure) {
         if (membership.pattern() != null) {
-            look(membership.pattern(), wanted, failure);
+            poll(membership.pattern(), wanted, failure);
             return;
         }
         // This request also creates missing topics if the brokers allow it. Existing topics do not wait for it.
         membership.topics().forEach(topic -> brokers.topic(topic, true)
-                .onSuccess(view -> atFirst.putIfAbsent(topic, view.leaders().size()))
+                .onSuccess(view -> initialPartitions.putIfAbsent(topic, view.leaders().size()))
                 .onFailure(none -> {
                     if (none instanceof UnknownTopicOrPartitionException) {
-                        atFirst.putIfAbsent(topic, 0);
+                        initialPartitions.putIfAbsent(topic, 0);
                         log.warn("group {} waits for topic {}, which does not exist", membership.group(), topic);
-                    } else if (!Attempts.isPassing(none)) {
+                    } else if (!Retries.isRetriable(none)) {
                         failure.accept(none);
                     }
                 }));
         wanted.accept(names());
     }
 
-    private void look(Pattern pattern, Consumer<Set<String>> wanted, Consumer<Throwable> failure) {
+    private void poll(Pattern pattern, Consumer<Set<String>> wanted, Consumer<Throwable> failure) {
         brokers.partitions(List.of()).onComplete(done -> {
             if (hasEnded) {
                 return;
@@ -73,17 +73,17 @@ final class TopicWatch {
             if (done.succeeded()) {
                 Map<String, Integer> matching = new TreeMap<>(done.result());
                 matching.keySet().removeIf(topic -> !pattern.matcher(topic).matches());
-                matching.forEach((topic, partitions) -> atFirst.putIfAbsent(topic, hasLooked ? 0 : partitions));
-                if (!hasLooked || !matching.keySet().equals(found.keySet())) {
+                matching.forEach((topic, partitions) -> initialPartitions.putIfAbsent(topic, hasPolled ? 0 : partitions));
+                if (!hasPolled || !matching.keySet().equals(found.keySet())) {
                     found = matching;
                     wanted.accept(names());
                 }
-                hasLooked = true;
+                hasPolled = true;
             } else {
                 failure.accept(done.cause());
             }
             if (!hasEnded) {
-                timer = vertx.setTimer(LOOK_MS, due -> look(pattern, wanted, failure));
+                timer = vertx.setTimer(POLL_INTERVAL_MS, due -> poll(pattern, wanted, failure));
             }
         });
     }
@@ -94,7 +94,7 @@ final class TopicWatch {
 
     /** Returns true if the partition was created after the member started. */
     boolean isAdded(TopicPartition partition) {
-        return partition.partition() >= atFirst.getOrDefault(partition.topic(), Integer.MAX_VALUE);
+        return partition.partition() >= initialPartitions.getOrDefault(partition.topic(), Integer.MAX_VALUE);
     }
 
     void end() {

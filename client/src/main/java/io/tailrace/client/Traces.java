@@ -57,10 +57,10 @@ final class Traces {
         }
     };
 
-    private final VertxInside vertx;
+    private final VertxInternals vertx;
     private final @Nullable VertxTracer<?, ?> tracer;
 
-    Traces(VertxInside vertx) {
+    Traces(VertxInternals vertx) {
         this.vertx = vertx;
         this.tracer = vertx.tracer();
     }

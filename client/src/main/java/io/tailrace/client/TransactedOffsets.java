@@ -75,7 +75,7 @@ final class TransactedOffsets {
 
     private static CommitFailedException isGone(TopicPartition partition) {
         return new CommitFailedException(partition
-                + " went to another member, or the stream ended, before the transaction was committed: its records come"
+                + " went to another member, or the stream ended, before the transaction was committed: its records are delivered"
                 + " again");
     }
 

@@ -7,7 +7,7 @@ import io.tailrace.client.Backlog.Task;
 import io.tailrace.client.OnFailure.Retry;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
-import io.tailrace.client.Transactor.Turn;
+import io.tailrace.client.Transactor.Transaction;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -103,7 +103,7 @@ final class TransactedRun<L, W> {
 
     /** Returns true if another transaction may succeed. */
     private static boolean isRetriable(Throwable failure) {
-        return Attempts.isPassing(failure)
+        return Retries.isRetriable(failure)
                 || failure instanceof CommitFailedException
                 || failure instanceof TransactionAbortableException
                 || failure instanceof OutOfOrderSequenceException;
@@ -329,7 +329,7 @@ final class TransactedRun<L, W> {
             open.started.add(call);
             open.writeStarted(output.sizeBytes);
             producer.context()
-                    .runOnContext(there -> output.write.apply(open.turn).onComplete(result -> records.user()
+                    .runOnContext(there -> output.write.apply(open.txn).onComplete(result -> records.user()
                             .runOnContext(back -> written(open, call, output, result))));
         }
         if (call.tryComplete()) {
@@ -415,16 +415,16 @@ final class TransactedRun<L, W> {
 
     private void beginTransaction() {
         records.run(
-                producer.<Void>inTurn(turn -> Uni.createFrom().emitter(outcome -> begun(turn, outcome))), this::ended);
+                producer.<Void>inTransactionWith(txn -> Uni.createFrom().emitter(outcome -> begun(txn, outcome))), this::ended);
     }
 
-    private void begun(Turn turn, UniEmitter<? super Void> outcome) {
+    private void begun(Transaction txn, UniEmitter<? super Void> outcome) {
         if (pace == null) {
-            pace = new TransactionPace(turn.longest());
+            pace = new TransactionPace(txn.timeout());
         }
         Backlog.Admission admission = new Backlog.Admission(
                 ++transactions, wasAborted, batchSize > 1 ? 1 : pace.laneDepth(), plan.parallelism());
-        transaction = new RunTransaction(turn, outcome, admission, pace);
+        transaction = new RunTransaction(txn, outcome, admission, pace);
         needsTransaction = false;
         runnable.addAll(backlogs.values());
         List.copyOf(running).forEach(this::write);

@@ -2,7 +2,7 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
-import io.tailrace.client.Transactor.Turn;
+import io.tailrace.client.Transactor.Transaction;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.concurrent.CancellationException;
@@ -18,7 +18,7 @@ final class TransactedWork {
     private final Bridge bridge;
     private final Context caller;
     private final Transactor transactor;
-    private @Nullable Turn turn;
+    private @Nullable Transaction txn;
     private boolean isCancelled;
 
     TransactedWork(Bridge bridge, Context caller, Transactor transactor) {
@@ -27,7 +27,7 @@ final class TransactedWork {
         this.transactor = transactor;
     }
 
-    <T> Uni<T> run(Function<Turn, Uni<T>> work) {
+    <T> Uni<T> run(Function<Transaction, Uni<T>> work) {
         return bridge.uni(caller, this::begin)
                 .onItem()
                 .transformToUni(mine -> {
@@ -44,9 +44,9 @@ final class TransactedWork {
                 .invoke(() -> bridge.own().runOnContext(go -> cancel()));
     }
 
-    private Future<Turn> begin() {
+    private Future<Transaction> begin() {
         return transactor.begin().onSuccess(mine -> {
-            turn = mine;
+            txn = mine;
             if (isCancelled) {
                 cancel();
             }
@@ -55,8 +55,8 @@ final class TransactedWork {
 
     private void cancel() {
         isCancelled = true;
-        if (turn != null) {
-            transactor.abort(turn, new CancellationException("the transaction was cancelled"));
+        if (txn != null) {
+            transactor.abort(txn, new CancellationException("the transaction was cancelled"));
         }
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import io.tailrace.client.GroupProtocol.Seat;
+import io.tailrace.client.GroupProtocol.MemberHandle;
 import io.tailrace.client.PartitionQueue.Identity;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -40,19 +40,19 @@ import org.jspecify.annotations.Nullable;
  * Sends the requests of one transactional id to its coordinator. It uses the first protocol of transactions (KIP-98), which all
  * brokers support. It runs only on the client's context.
  */
-final class TransactionSession implements Identities {
+final class TransactionSession implements IdentitySource {
 
     private static final int ADD_PARTITIONS_VERSION = 3;
     private static final int ADD_OFFSETS_VERSION = 3;
     private static final int END_VERSION = 4;
-    private static final Duration OFFSETS = Duration.ofSeconds(10);
+    private static final Duration OFFSET_COMMIT_TIMEOUT = Duration.ofSeconds(10);
     private static final int DESCRIBE_VERSION = 0;
     private static final Set<String> ABORTED_STATES = Set.of("PrepareAbort", "CompleteAbort");
 
     /** A rival that has aborted this producer's transaction repeats its InitProducerId within this time. */
     private static final Duration RIVAL_RETRY = Duration.ofMillis(1_500);
 
-    private static final Identity NOBODY = new Identity(-1, (short) -1);
+    private static final Identity NO_IDENTITY = new Identity(-1, (short) -1);
 
     private final Vertx vertx;
     private final Brokers brokers;
@@ -73,7 +73,7 @@ final class TransactionSession implements Identities {
     private boolean hasOffsets;
 
     /** The partitions for the next AddPartitionsToTxn request. */
-    private final Set<TopicPartition> coming = new HashSet<>();
+    private final Set<TopicPartition> toAdd = new HashSet<>();
 
     /**
      * @param isShared true if other producers may use the id too, such as a restarted program; the newest one wins
@@ -107,16 +107,16 @@ final class TransactionSession implements Identities {
         if (fenced != null) {
             return Future.failedFuture(fenced);
         }
-        Identity known = isShared && last != null ? last : NOBODY;
+        Identity known = isShared && last != null ? last : NO_IDENTITY;
         // Some brokers cannot check whether this producer is still the newest.
         return begin(known)
                 .recover(failure ->
-                        failure instanceof UnsupportedVersionException ? begin(NOBODY) : Future.failedFuture(failure))
+                        failure instanceof UnsupportedVersionException ? begin(NO_IDENTITY) : Future.failedFuture(failure))
                 .recover(failure ->
                         isStale(failure) && isShared ? resumeAfterExpiry(known) : Future.failedFuture(failure))
-                .map(answer -> {
+                .map(response -> {
                     mayBeOpen = false;
-                    last = new Identity(answer.producerId(), answer.producerEpoch());
+                    last = new Identity(response.producerId(), response.producerEpoch());
                     return last;
                 });
     }
@@ -201,18 +201,18 @@ final class TransactionSession implements Identities {
         if (known == null) {
             known = Promise.promise();
             added.put(partition, known);
-            if (coming.isEmpty()) {
+            if (toAdd.isEmpty()) {
                 vertx.runOnContext(go -> add());
             }
-            coming.add(partition);
+            toAdd.add(partition);
         }
         return known.future();
     }
 
     private void add() {
         Map<TopicPartition, Promise<Identity>> now = new HashMap<>(added);
-        now.keySet().retainAll(coming);
-        coming.clear();
+        now.keySet().retainAll(toAdd);
+        toAdd.clear();
         if (now.isEmpty()) {
             return; // the transaction has ended meanwhile
         }
@@ -241,9 +241,9 @@ final class TransactionSession implements Identities {
     /**
      * Returns the response's error. It prefers a real cause to OPERATION_NOT_ATTEMPTED, which the other partitions get.
      */
-    private static short error(AddPartitionsToTxnResponseData answer) {
+    private static short error(AddPartitionsToTxnResponseData response) {
         short found = Errors.NONE.code();
-        for (var topic : answer.resultsByTopicV3AndBelow()) {
+        for (var topic : response.resultsByTopicV3AndBelow()) {
             for (var partition : topic.resultsByPartition()) {
                 short error = partition.partitionErrorCode();
                 if (error != Errors.NONE.code()
@@ -271,16 +271,16 @@ final class TransactionSession implements Identities {
 
     /** Commits offsets that belong to no member of this client. */
     Future<Void> commitOffsets(ConsumerGroupMetadata group, Map<TopicPartition, Long> offsets) {
-        Seat seat = group.memberId().isEmpty()
-                ? Seat.NONE
-                : new Seat(
+        MemberHandle handle = group.memberId().isEmpty()
+                ? MemberHandle.NONE
+                : new MemberHandle(
                         group.memberId(),
                         group.generationId(),
                         group.groupInstanceId().orElse(null),
                         false);
         GroupCommits commits = new GroupCommits(brokers, group.groupId(), Start.earliest(), partition -> false);
         return addOffsets(group.groupId())
-                .compose(writer -> brokers.patiently(OFFSETS, () -> commits.commit(id, writer, offsets, seat)));
+                .compose(writer -> brokers.withRetries(OFFSET_COMMIT_TIMEOUT, () -> commits.commit(id, writer, offsets, handle)));
     }
 
     /** Returns true if the coordinator may know of an open transaction. */
@@ -331,7 +331,7 @@ final class TransactionSession implements Identities {
 
     private void isOver() {
         added.clear();
-        coming.clear();
+        toAdd.clear();
         hasOffsets = false;
         lost = null;
     }
@@ -344,16 +344,16 @@ final class TransactionSession implements Identities {
     private <R extends ApiMessage> Future<R> ask(ApiMessage request, int version, ToIntFunction<R> errorCode) {
         boolean opens =
                 request instanceof AddPartitionsToTxnRequestData || request instanceof AddOffsetsToTxnRequestData;
-        return brokers.patiently(() -> brokers.transactionCoordinator(id)
+        return brokers.withRetries(() -> brokers.transactionCoordinator(id)
                 .compose(connection -> connection.<R>ask(request, version).onFailure(unknown -> mayBeOpen |= opens))
-                .compose(answer -> {
-                    Errors error = Errors.forCode((short) errorCode.applyAsInt(answer));
+                .compose(response -> {
+                    Errors error = Errors.forCode((short) errorCode.applyAsInt(response));
                     mayBeOpen |= opens && error == Errors.NONE;
                     if (error == Errors.NOT_COORDINATOR || error == Errors.COORDINATOR_NOT_AVAILABLE) {
                         brokers.forgetTransactionCoordinator(id);
                     }
                     return error == Errors.NONE
-                            ? Future.succeededFuture(answer)
+                            ? Future.succeededFuture(response)
                             : Future.failedFuture(error.exception());
                 }));
     }

@@ -30,15 +30,15 @@ final class Transactor implements Lifecycle.Part {
     }
 
     /** One transaction. */
-    final class Turn {
+    final class Transaction {
 
         private final TransactedOffsets offsets = new TransactedOffsets();
         private final Deque<Map.Entry<Outgoing, Promise<Void>>> waitingForRoom = new ArrayDeque<>();
         private final Promise<Void> overdue = Promise.promise();
         private final long timer = vertx.setTimer(
-                longest.toMillis(),
+                timeout.toMillis(),
                 late -> overdue.fail(new TimeoutException("the transaction is aborted: it took more than "
-                        + longest.toMillis() + " ms; withTransactions allows another time")));
+                        + timeout.toMillis() + " ms; withTransactions allows another time")));
         private volatile Phase phase = Phase.OPEN;
         private volatile @Nullable Throwable failure;
 
@@ -63,8 +63,8 @@ final class Transactor implements Lifecycle.Part {
         }
 
         /** Returns the transaction timeout. */
-        Duration longest() {
-            return longest;
+        Duration timeout() {
+            return timeout;
         }
 
         /** Writes a record. If the write fails, the transaction can no longer commit. */
@@ -101,80 +101,80 @@ final class Transactor implements Lifecycle.Part {
     private static final Logger log = LoggerFactory.getLogger(Transactor.class);
 
     /** How long an abort waits for the coordinator, which otherwise expires the transaction later. */
-    private static final Duration ABORT = Duration.ofSeconds(5);
+    private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(5);
 
     private final Vertx vertx;
     private final Lifecycle lifecycle;
     private final TransactionSession session;
-    private final Duration longest;
+    private final Duration timeout;
     private final Supplier<Writer> writers;
-    private final Deque<Promise<Void>> line = new ArrayDeque<>();
+    private final Deque<Promise<Void>> queue = new ArrayDeque<>();
     private final List<Promise<Void>> waitingForAll = new ArrayList<>();
     private Writer writer;
-    private @Nullable Turn current;
+    private @Nullable Transaction current;
     private boolean isBusy;
 
     Transactor(
-            Vertx vertx, Lifecycle lifecycle, TransactionSession session, Duration longest, Supplier<Writer> writers) {
+            Vertx vertx, Lifecycle lifecycle, TransactionSession session, Duration timeout, Supplier<Writer> writers) {
         this.vertx = vertx;
         this.lifecycle = lifecycle;
         this.session = session;
-        this.longest = longest;
+        this.timeout = timeout;
         this.writers = writers;
         this.writer = writers.get();
     }
 
     /** Starts a transaction after all earlier ones have ended. */
-    Future<Turn> begin() {
+    Future<Transaction> begin() {
         Throwable refusal = lifecycle.recordsRefused();
         if (refusal != null) {
             return Future.failedFuture(refusal);
         }
-        Promise<Void> turn = Promise.promise();
+        Promise<Void> txn = Promise.promise();
         if (isBusy) {
-            line.add(turn);
+            queue.add(txn);
         } else {
             isBusy = true;
             lifecycle.isWriting(this);
-            turn.complete();
+            txn.complete();
         }
-        return turn.future()
+        return txn.future()
                 .compose(mine -> session.ready().onFailure(failure -> next()))
                 .map(ready -> {
-                    current = new Turn();
+                    current = new Transaction();
                     return current;
                 });
     }
 
     /** Commits the transaction's records and offsets. If this fails, the caller must abort it. */
-    Future<Void> commit(Turn turn) {
-        if (turn.phase != Phase.OPEN) {
+    Future<Void> commit(Transaction txn) {
+        if (txn.phase != Phase.OPEN) {
             return Future.failedFuture(new IllegalStateException("the transaction has ended"));
         }
-        turn.phase = Phase.COMMITTING;
+        txn.phase = Phase.COMMITTING;
         return writer.finish()
-                .compose(written -> turn.failure != null ? Future.failedFuture(turn.failure) : Future.succeededFuture())
-                .compose(written -> turn.offsets.commit(session))
-                .compose(prepared -> session.commit().onFailure(unknown -> turn.offsets.doubt()))
+                .compose(written -> txn.failure != null ? Future.failedFuture(txn.failure) : Future.succeededFuture())
+                .compose(written -> txn.offsets.commit(session))
+                .compose(prepared -> session.commit().onFailure(unknown -> txn.offsets.doubt()))
                 .recover(failure -> Future.failedFuture(session.abortable(failure)))
                 .onSuccess(committed -> {
-                    turn.offsets.committed();
+                    txn.offsets.committed();
                     writer.identifyAgain();
-                    over(turn);
+                    over(txn);
                 })
-                .onFailure(failure -> turn.phase = Phase.OPEN);
+                .onFailure(failure -> txn.phase = Phase.OPEN);
     }
 
     /** Aborts the transaction, so read_committed consumers never see its records. A commit that has started is left to finish. */
-    Future<Void> abort(Turn turn, Throwable cause) {
-        if (turn.phase != Phase.OPEN) {
+    Future<Void> abort(Transaction txn, Throwable cause) {
+        if (txn.phase != Phase.OPEN) {
             return Future.succeededFuture();
         }
-        turn.phase = Phase.OVER;
-        turn.offsets.aborted();
+        txn.phase = Phase.OVER;
+        txn.offsets.aborted();
         writer.stop(cause); // fails the unsent records; the next transaction gets a new writer
         writer = writers.get();
-        return Attempts.within(vertx, ABORT, session.abort())
+        return Retries.within(vertx, ABORT_TIMEOUT, session.abort())
                 .recover(failure -> {
                     log.warn(
                             "could not notify brokers that a transaction of {} is aborted: {}",
@@ -182,23 +182,23 @@ final class Transactor implements Lifecycle.Part {
                             failure.toString());
                     return Future.succeededFuture();
                 })
-                .onComplete(done -> over(turn));
+                .onComplete(done -> over(txn));
     }
 
     /** Aborts the transaction, and fails with the cause, or with a {@code ProducerFencedException} if the abort finds a rival. */
-    <T> Future<T> fail(Turn turn, Throwable cause) {
-        return abort(turn, cause).compose(aborted -> Future.failedFuture(session.afterAbort(cause)));
+    <T> Future<T> fail(Transaction txn, Throwable cause) {
+        return abort(txn, cause).compose(aborted -> Future.failedFuture(session.afterAbort(cause)));
     }
 
-    private void over(Turn turn) {
-        turn.phase = Phase.OVER;
-        vertx.cancelTimer(turn.timer);
+    private void over(Transaction txn) {
+        txn.phase = Phase.OVER;
+        vertx.cancelTimer(txn.timer);
         current = null;
         next();
     }
 
     private void next() {
-        Promise<Void> first = line.poll();
+        Promise<Void> first = queue.poll();
         if (first != null) {
             first.complete();
             return;
@@ -221,9 +221,9 @@ final class Transactor implements Lifecycle.Part {
 
     @Override
     public Future<Void> stop(Throwable cause) {
-        List.copyOf(line).forEach(waiting -> waiting.tryFail(cause));
-        line.clear();
-        Turn open = current;
+        List.copyOf(queue).forEach(waiting -> waiting.tryFail(cause));
+        queue.clear();
+        Transaction open = current;
         return open == null ? Future.succeededFuture() : abort(open, cause);
     }
 }

@@ -4,7 +4,7 @@ package io.tailrace.client;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.subscription.Cancellable;
 import io.smallrye.mutiny.subscription.UniEmitter;
-import io.tailrace.client.Transactor.Turn;
+import io.tailrace.client.Transactor.Transaction;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ final class WorkCall implements OpenTransaction.Target {
     /** A record to write, or offsets to add. */
     static final class Output {
 
-        final Function<Turn, Future<RecordMetadata>> write;
+        final Function<Transaction, Future<RecordMetadata>> write;
         final int sizeBytes;
 
         /** Completes the user's {@code send}; null after that. */
@@ -34,13 +34,13 @@ final class WorkCall implements OpenTransaction.Target {
 
         private boolean isAnswered;
 
-        private Output(Function<Turn, Future<RecordMetadata>> write, int sizeBytes) {
+        private Output(Function<Transaction, Future<RecordMetadata>> write, int sizeBytes) {
             this.write = write;
             this.sizeBytes = sizeBytes;
         }
 
         private static Output of(Outgoing record) {
-            return new Output(turn -> turn.writeWhenThereIsRoom(record.copy()), record.sizeBytes);
+            return new Output(txn -> txn.writeWhenThereIsRoom(record.copy()), record.sizeBytes);
         }
     }
 
@@ -60,7 +60,7 @@ final class WorkCall implements OpenTransaction.Target {
     private long progressNanos = startNanos;
     private int written;
     private int acknowledged;
-    private int answered;
+    private int responded;
     private boolean hasReturned;
     private boolean isGivenUp;
     private boolean isStale;
@@ -146,8 +146,8 @@ final class WorkCall implements OpenTransaction.Target {
         // Other members' offsets may be invalid after an abort, so they are never added again.
         submit(
                 new Output(
-                        turn -> {
-                            add.accept(turn.offsets());
+                        txn -> {
+                            add.accept(txn.offsets());
                             return Future.succeededFuture();
                         },
                         0),
@@ -191,7 +191,7 @@ final class WorkCall implements OpenTransaction.Target {
         }
         if (!output.isAnswered) {
             output.isAnswered = true;
-            answered++;
+            responded++;
         }
     }
 
@@ -208,7 +208,7 @@ final class WorkCall implements OpenTransaction.Target {
 
     /** Returns true while a send waits for a transaction or for a broker. */
     boolean isSending() {
-        return answered < outputs.size();
+        return responded < outputs.size();
     }
 
     /** Returns true if the work has sent a record after it got the offset of another, which the later record may contain. */

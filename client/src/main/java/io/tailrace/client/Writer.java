@@ -68,8 +68,8 @@ final class Writer implements Lifecycle.Part {
     private final Brokers brokers;
     private final ClientOptions options;
     private final Lifecycle lifecycle;
-    private final Identities identities;
-    private final Buffers buffers = new Buffers();
+    private final IdentitySource identities;
+    private final BufferPool buffers = new BufferPool();
 
     /** The queues of each topic, indexed by partition. An element is null until the partition's first record. */
     private final Map<String, @Nullable PartitionQueue[]> queues = new HashMap<>();
@@ -77,7 +77,7 @@ final class Writer implements Lifecycle.Part {
     private final Set<PartitionQueue> ready = new LinkedHashSet<>();
 
     /** The partition of each topic that receives records without a key, until its batch is sent. */
-    private final Map<String, Integer> common = new HashMap<>();
+    private final Map<String, Integer> stickyPartitions = new HashMap<>();
 
     private long pendingBytes;
 
@@ -85,7 +85,7 @@ final class Writer implements Lifecycle.Part {
     private final Deque<Runnable> waitingForRoom = new ArrayDeque<>();
 
     private final List<Promise<Void>> waitingForAll = new ArrayList<>();
-    private boolean isTellingOfRoom;
+    private boolean isRoomNotificationScheduled;
     private boolean scheduled;
 
     /** The reason why the writer has stopped; null while it runs. */
@@ -95,7 +95,7 @@ final class Writer implements Lifecycle.Part {
         this(vertx, brokers, options, lifecycle, new Idempotence(brokers));
     }
 
-    Writer(Vertx vertx, Brokers brokers, ClientOptions options, Lifecycle lifecycle, Identities identities) {
+    Writer(Vertx vertx, Brokers brokers, ClientOptions options, Lifecycle lifecycle, IdentitySource identities) {
         this.vertx = vertx;
         this.brokers = brokers;
         this.options = options;
@@ -119,7 +119,7 @@ final class Writer implements Lifecycle.Part {
     /** Like {@link #write}, but returns the outcome as a future. */
     Future<RecordMetadata> writeOne(Outgoing record) {
         Promise<RecordMetadata> written = Promise.promise();
-        record.isSentFor(new Outgoing.Receipt() {
+        record.setReceipt(new Outgoing.Receipt() {
 
             @Override
             public void written(RecordMetadata where) {
@@ -135,7 +135,7 @@ final class Writer implements Lifecycle.Part {
         return written.future();
     }
 
-    /** Queues a record. Its {@linkplain Outgoing#isSentFor receipt} gets the outcome. */
+    /** Queues a record. Its {@linkplain Outgoing#setReceipt receipt} gets the outcome. */
     void write(Outgoing record) {
         Throwable refusal = refusal(record);
         if (refusal != null) {
@@ -169,7 +169,7 @@ final class Writer implements Lifecycle.Part {
         }
         if (pendingBytes + record.sizeBytes > options.maxPendingBytes()) {
             return new BufferExhaustedException(
-                    pendingBytes + " bytes are under way already: send less at a time, or await what was sent");
+                    pendingBytes + " bytes are in flight already; wait for earlier sends, or raise maxPendingBytes");
         }
         return null;
     }
@@ -189,10 +189,10 @@ final class Writer implements Lifecycle.Part {
             waitingForAll.forEach(Promise::tryComplete);
             waitingForAll.clear();
         }
-        if (!waitingForRoom.isEmpty() && !isTellingOfRoom) {
-            isTellingOfRoom = true;
+        if (!waitingForRoom.isEmpty() && !isRoomNotificationScheduled) {
+            isRoomNotificationScheduled = true;
             vertx.runOnContext(go -> {
-                isTellingOfRoom = false;
+                isRoomNotificationScheduled = false;
                 List<Runnable> all = List.copyOf(waitingForRoom);
                 waitingForRoom.clear();
                 all.forEach(Runnable::run);
@@ -269,10 +269,10 @@ final class Writer implements Lifecycle.Part {
         if (record.key != null) {
             return Utils.toPositive(Utils.murmur2(record.key)) % partitions;
         }
-        Integer chosen = common.get(record.topic);
+        Integer chosen = stickyPartitions.get(record.topic);
         if (chosen == null) {
             chosen = ThreadLocalRandom.current().nextInt(partitions);
-            common.put(record.topic, chosen);
+            stickyPartitions.put(record.topic, chosen);
         }
         return chosen;
     }
@@ -316,7 +316,7 @@ final class Writer implements Lifecycle.Part {
                 }
                 continue;
             }
-            common.remove(queue.partition().topic(), queue.partition().partition());
+            stickyPartitions.remove(queue.partition().topic(), queue.partition().partition());
             Integer leader = brokers.leader(queue.partition());
             if (System.currentTimeMillis() > batch.deadlineMs()) {
                 lose(queue, new TimeoutException("not confirmed in time by the leader of " + queue.partition()));
@@ -324,7 +324,7 @@ final class Writer implements Lifecycle.Part {
                 queue.again();
                 brokers.topic(queue.partition().topic(), true).onComplete(known -> sendLater(queue));
             } else if (leader < 0) {
-                tryAgain(queue);
+                retry(queue);
             } else {
                 int size = size(batch);
                 if (bytes.merge(leader, size, Integer::sum) > REQUEST_BYTES && byLeader.containsKey(leader)) {
@@ -363,18 +363,18 @@ final class Writer implements Lifecycle.Part {
                             request(batches, used),
                             identities.transactionalId() == null ? PRODUCE_VERSION : TRANSACTIONAL_PRODUCE_VERSION);
                 })
-                .onSuccess(answer -> {
+                .onSuccess(response -> {
                     used.forEach(buffers::giveBack);
                     if (stopped == null) {
-                        take(answer, batches.keySet());
+                        take(response, batches.keySet());
                     }
                 })
                 .onFailure(failure -> batches.keySet().forEach(queue -> {
                     if (stopped != null) {
                         return;
                     }
-                    if (Attempts.isPassing(failure)) {
-                        tryAgain(queue);
+                    if (Retries.isRetriable(failure)) {
+                        retry(queue);
                     } else {
                         lose(queue, failure);
                     }
@@ -432,14 +432,14 @@ final class Writer implements Lifecycle.Part {
         }
     }
 
-    private void take(ProduceResponseData answer, Set<PartitionQueue> batches) {
+    private void take(ProduceResponseData response, Set<PartitionQueue> batches) {
         Map<TopicPartition, PartitionProduceResponse> results = new HashMap<>();
-        answer.responses().forEach(topic -> topic.partitionResponses()
+        response.responses().forEach(topic -> topic.partitionResponses()
                 .forEach(result -> results.put(new TopicPartition(topic.name(), result.index()), result)));
         for (PartitionQueue queue : batches) {
             PartitionProduceResponse result = results.get(queue.partition());
             if (result == null) {
-                tryAgain(queue);
+                retry(queue);
             } else {
                 take(result, queue);
             }
@@ -451,22 +451,22 @@ final class Writer implements Lifecycle.Part {
         switch (error) {
             case NONE, DUPLICATE_SEQUENCE_NUMBER -> {
                 complete(queue.partition(), result, queue.written());
-                goOn(queue);
+                sendNext(queue);
             }
             case MESSAGE_TOO_LARGE -> {
                 if (!queue.split()) {
                     fail(queue.refused(), error.exception(result.errorMessage()));
                 }
-                goOn(queue);
+                sendNext(queue);
             }
             case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH ->
                 lose(queue, error.exception(result.errorMessage()));
             default -> {
-                if (Attempts.isPassing(error.exception())) {
-                    tryAgain(queue);
+                if (Retries.isRetriable(error.exception())) {
+                    retry(queue);
                 } else {
                     fail(queue.refused(), error.exception(result.errorMessage()));
-                    goOn(queue);
+                    sendNext(queue);
                 }
             }
         }
@@ -476,16 +476,16 @@ final class Writer implements Lifecycle.Part {
     private void lose(PartitionQueue queue, Throwable cause) {
         identities.renounce(cause);
         fail(queue.lost(), cause);
-        goOn(queue);
+        sendNext(queue);
     }
 
-    private void tryAgain(PartitionQueue queue) {
+    private void retry(PartitionQueue queue) {
         queue.again();
         brokers.forget(queue.partition().topic());
         sendLater(queue);
     }
 
-    private void goOn(PartitionQueue queue) {
+    private void sendNext(PartitionQueue queue) {
         if (queue.isIdle()) {
             send(queue);
         }

@@ -39,7 +39,7 @@ final class ConnectionsTest {
     private record Request(long arrivedNs, IntConsumer answerWithThrottleMs) {}
 
     private final Vertx vertx = Vertx.vertx();
-    private final VertxInside inside = VertxInside.of(vertx);
+    private final VertxInternals internals = VertxInternals.of(vertx);
     private final Context context = vertx.getOrCreateContext();
     private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
 
@@ -69,7 +69,7 @@ final class ConnectionsTest {
     @Test
     void aThrottledClientWaitsWithItsRequestsAndNoneTimesOut() throws Exception {
         SocketAddress broker = broker();
-        Connections connections = new Connections(vertx, inside, ClientOptions.of("localhost:9092"));
+        Connections connections = new Connections(vertx, internals, ClientOptions.of("localhost:9092"));
         int throttleMs = 1_200;
         Duration timeout = Duration.ofSeconds(1);
         Connection connection = await(onContext(() -> connections.to(broker, Connections.ASK)));
@@ -94,7 +94,7 @@ final class ConnectionsTest {
     @Test
     void anIdleConnectionClosesUnlessARequestIsOpenOrRecordsAreLocked() throws Exception {
         SocketAddress broker = broker();
-        Connections connections = new Connections(vertx, inside, ClientOptions.of("localhost:9092"), 50);
+        Connections connections = new Connections(vertx, internals, ClientOptions.of("localhost:9092"), 50);
         Use locks = new Use("share", true);
         Connection sharing = await(onContext(() -> connections.to(broker, locks)));
         Future<?> fetch = onContext(() -> connections
@@ -116,7 +116,7 @@ final class ConnectionsTest {
     private SocketAddress broker() throws Exception {
         NetServer server = vertx.createNetServer()
                 .connectHandler(socket ->
-                        inside.read(socket, new Frames(request -> take(socket, request), () -> socket.close())))
+                        internals.read(socket, new FrameDecoder(request -> take(socket, request), () -> socket.close())))
                 .listen(0, "127.0.0.1")
                 .await(60, TimeUnit.SECONDS);
         return SocketAddress.inetSocketAddress(server.actualPort(), "127.0.0.1");
@@ -130,17 +130,17 @@ final class ConnectionsTest {
             ApiVersionsResponseData versions = new ApiVersionsResponseData();
             versions.apiKeys()
                     .add(new ApiVersion().setApiKey(Api.METADATA.key()).setMaxVersion(METADATA_VERSION));
-            answer(socket, number, versions, version);
+            response(socket, number, versions, version);
         } else {
             requests.add(new Request(
                     System.nanoTime(),
                     throttleMs ->
-                            answer(socket, number, new MetadataResponseData().setThrottleTimeMs(throttleMs), version)));
+                            response(socket, number, new MetadataResponseData().setThrottleTimeMs(throttleMs), version)));
         }
     }
 
-    private static void answer(NetSocket socket, int number, ApiMessage answer, short version) {
-        byte[] body = MessageUtil.toByteBufferAccessor(answer, version).buffer().array();
+    private static void response(NetSocket socket, int number, ApiMessage response, short version) {
+        byte[] body = MessageUtil.toByteBufferAccessor(response, version).buffer().array();
         socket.write(Buffer.buffer()
                 .appendInt(Integer.BYTES + body.length)
                 .appendInt(number)

@@ -3,7 +3,7 @@ package io.tailrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.client.Arrived.Part;
+import io.tailrace.client.FetchBuffer.Part;
 import io.tailrace.client.Lanes.Job;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ class GroupScheduleTest {
 
     private static final class Member {
 
-        private final Arrived arrived = new Arrived();
+        private final FetchBuffer arrived = new FetchBuffer();
         private final Map<TopicPartition, PartitionCursor> cursors = new HashMap<>();
         private final Map<TopicPartition, AckLedger> ledgers = new HashMap<>();
         private final Lanes<List<Integer>, Item> lanes = new Lanes<>(5);
@@ -110,14 +110,14 @@ class GroupScheduleTest {
                 case 4, 5 -> pause(member, partition, true);
                 case 6, 7, 8 -> pause(member, partition, false);
                 case 9, 10 -> commit(member);
-                case 11, 12, 13, 14, 15, 16 -> answer(member);
+                case 11, 12, 13, 14, 15, 16 -> response(member);
                 case 17, 18, 19, 20, 21, 22 -> demand(member);
                 case 23, 24, 25 -> leavers.forEach(this::finish);
                 default -> finish(member);
             }
         }
 
-        private void answer(Member member) {
+        private void response(Member member) {
             int node = random.nextInt(2);
             ArrayDeque<Part> parts = new ArrayDeque<>();
             for (PartitionCursor cursor : member.cursors.values()) {
@@ -300,7 +300,7 @@ class GroupScheduleTest {
                     for (int partition = 0; partition < PARTITIONS; partition++) {
                         pause(member, partition, false);
                     }
-                    answer(member);
+                    response(member);
                     demand(member);
                     while (!member.inWork.isEmpty()) {
                         finish(member);

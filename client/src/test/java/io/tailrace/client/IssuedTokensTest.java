@@ -32,7 +32,7 @@ class IssuedTokensTest {
     void retriesOnlyWhileTheServiceIsUnavailable(int status, boolean isRetried) {
         IssuedTokens tokens = tokens(status, "");
 
-        assertThat(Attempts.isPassing(catchThrowable(() -> next(tokens)))).isEqualTo(isRetried);
+        assertThat(Retries.isRetriable(catchThrowable(() -> next(tokens)))).isEqualTo(isRetried);
     }
 
     @Test
@@ -56,7 +56,7 @@ class IssuedTokensTest {
     }
 
     private String next(IssuedTokens tokens) {
-        return tokens.next(VertxInside.of(vertx), vertx.getOrCreateContext()).await();
+        return tokens.next(VertxInternals.of(vertx), vertx.getOrCreateContext()).await();
     }
 
     @Test

@@ -18,11 +18,11 @@ final class MetricsTest {
         Vertx vertx = Vertx.builder()
                 .withMetrics(new MicrometerMetricsFactory(registry))
                 .build();
-        VertxInside.Requests requests = VertxInside.of(vertx)
+        VertxInternals.Requests requests = VertxInternals.of(vertx)
                 .requestsTo(SocketAddress.inetSocketAddress(9092, "localhost"), "tailrace-produce");
         assertThat(requests).isNotNull();
         for (int i = 0; i < 3; i++) {
-            requests.answered(requests.sent("PRODUCE", 10), 10);
+            requests.responded(requests.sent("PRODUCE", 10), 10);
         }
         assertThat(registry.get("vertx.kafka.processing.pending").gauge().value())
                 .isZero();

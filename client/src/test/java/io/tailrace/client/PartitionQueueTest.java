@@ -122,7 +122,7 @@ final class PartitionQueueTest {
         private boolean isCancelled;
 
         Cancelled() {
-            record.isSentFor(this);
+            record.setReceipt(this);
         }
 
         @Override

@@ -20,12 +20,12 @@ public record FrameLimits(int frameBytes, int readCount) {
      * Only three small APIs are served before authentication. Kafka's clients stay below 64 KiB, even with Kerberos
      * tickets.
      */
-    private static final int STRANGER_FRAME_BYTES = 512 * 1024;
+    private static final int UNAUTHENTICATED_FRAME_BYTES = 512 * 1024;
 
     /** A fetch of 100,000 partitions takes about 900,000 reads, and no client sends a larger request. */
-    private static final int READS = 1_000_000;
+    private static final int MAX_READS = 1_000_000;
 
-    private static final int STRANGER_READS = 10_000;
+    private static final int UNAUTHENTICATED_READS = 10_000;
 
     public FrameLimits {
         if (frameBytes < 1 || readCount < 1) {
@@ -35,11 +35,11 @@ public record FrameLimits(int frameBytes, int readCount) {
 
     /** Returns the limits for a client that has not logged in. */
     public static FrameLimits beforeAuthentication() {
-        return new FrameLimits(STRANGER_FRAME_BYTES, STRANGER_READS);
+        return new FrameLimits(UNAUTHENTICATED_FRAME_BYTES, UNAUTHENTICATED_READS);
     }
 
     /** Returns the limits for a client that has logged in. */
     public static FrameLimits afterAuthentication() {
-        return new FrameLimits(KAFKA_FRAME_BYTES, READS);
+        return new FrameLimits(KAFKA_FRAME_BYTES, MAX_READS);
     }
 }

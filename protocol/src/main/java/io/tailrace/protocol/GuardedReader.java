@@ -154,12 +154,12 @@ public final class GuardedReader implements Readable {
 
     private void spend() {
         if (grantLeft == 0) {
-            ask();
+            reserve();
         }
         grantLeft--;
     }
 
-    private void ask() {
+    private void reserve() {
         int slab = Math.min(SLAB_READS, readCount - readsGranted);
         if (slab == 0) {
             throw new MalformedFrameException("too many elements for one frame");

@@ -17,7 +17,7 @@ final class BrokerLock {
     /** The id of the broker's only node. */
     static final int NODE_ID = 1;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -111,10 +111,10 @@ final class BrokerLock {
      */
     void await(BooleanSupplier isTrue, Supplier<String> message) {
         change(() -> {
-            long nanosLeft = PATIENCE.toNanos();
+            long nanosLeft = TIMEOUT.toNanos();
             while (!isTrue.getAsBoolean()) {
                 if (nanosLeft <= 0) {
-                    throw new AssertionError(message.get() + " after " + PATIENCE.toSeconds() + " s");
+                    throw new AssertionError(message.get() + " after " + TIMEOUT.toSeconds() + " s");
                 }
                 nanosLeft = awaitChange(nanosLeft);
             }

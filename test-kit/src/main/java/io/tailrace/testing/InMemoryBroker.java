@@ -60,19 +60,19 @@ public final class InMemoryBroker implements AutoCloseable {
     private final MemoryTopics topics = new MemoryTopics();
     private final Faults faults = new Faults();
     private final List<TestMember> members = new CopyOnWriteArrayList<>();
-    private final GroupAnswers groups;
-    private final TransactionAnswers transactions;
+    private final GroupHandlers groups;
+    private final TransactionHandlers transactions;
     private final BrokerPort connections;
     private @Nullable WebPort web;
 
     private InMemoryBroker() {
         Apis apis = new Apis();
-        groups = new GroupAnswers(broker, topics, apis, () -> members.forEach(TestMember::report));
-        transactions = new TransactionAnswers(broker, topics, groups, apis);
-        new RecordAnswers(broker, topics, transactions, faults, apis);
-        TopicAnswers topicRequests = new TopicAnswers(topics, groups, apis);
+        groups = new GroupHandlers(broker, topics, apis, () -> members.forEach(TestMember::report));
+        transactions = new TransactionHandlers(broker, topics, groups, apis);
+        new RecordHandlers(broker, topics, transactions, faults, apis);
+        TopicHandlers topicRequests = new TopicHandlers(topics, groups, apis);
         connections = new BrokerPort(broker, apis);
-        TopicAnswers.Address address = new TopicAnswers.Address(connections.host(), connections.port());
+        TopicHandlers.Address address = new TopicHandlers.Address(connections.host(), connections.port());
         topicRequests.setAddress(address);
         groups.setAddress(address);
     }

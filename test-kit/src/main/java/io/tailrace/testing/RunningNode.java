@@ -163,7 +163,7 @@ public final class RunningNode implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            LOG.debug("the program ends, and stops the node by itself", e);
+            LOG.debug("the JVM is shutting down, and its hook stops the node", e);
             return;
         }
         end();

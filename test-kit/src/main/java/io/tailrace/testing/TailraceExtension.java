@@ -45,7 +45,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 public final class TailraceExtension implements ParameterResolver {
 
     private static final Namespace NAMESPACE = Namespace.create(TailraceExtension.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final AtomicInteger TOPICS = new AtomicInteger();
 
     /** A value that JUnit closes when its context ends. JUnit before 5.13 needs the first interface, later versions the second. */
@@ -84,7 +84,7 @@ public final class TailraceExtension implements ParameterResolver {
                 .map(NewTopic::partitions)
                 .orElse(1);
         String name = topicName(parameter.getParameter());
-        client.admin().createTopic(name, partitions).await().atMost(PATIENCE);
+        client.admin().createTopic(name, partitions).await().atMost(TIMEOUT);
         return name;
     }
 
@@ -129,7 +129,7 @@ public final class TailraceExtension implements ParameterResolver {
         String address = usesMemory ? broker(context).address() : node(context).address();
         return kept(context, "client of " + address, TailraceClient.class, () -> {
             TailraceClient client = TailraceClient.create(vertx(context), ClientOptions.of(address));
-            return new Closing<>(client, () -> client.close().await().atMost(PATIENCE));
+            return new Closing<>(client, () -> client.close().await().atMost(TIMEOUT));
         });
     }
 

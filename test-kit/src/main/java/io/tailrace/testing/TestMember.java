@@ -28,7 +28,7 @@ public final class TestMember implements AutoCloseable {
 
     private final BrokerLock broker;
     private final MemoryTopics topics;
-    private final GroupAnswers groups;
+    private final GroupHandlers groups;
     private final String groupId;
     private final String memberId;
     private final List<String> topicNames;
@@ -40,7 +40,7 @@ public final class TestMember implements AutoCloseable {
     TestMember(
             BrokerLock broker,
             MemoryTopics topics,
-            GroupAnswers groups,
+            GroupHandlers groups,
             String groupId,
             List<String> topicNames,
             java.util.function.Consumer<TestMember> onLeave) {

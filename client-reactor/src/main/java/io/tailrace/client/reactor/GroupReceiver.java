@@ -19,10 +19,10 @@ import reactor.util.concurrent.Queues;
 /** Implements {@link KafkaReceiver} with the reactive client. */
 final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
 
-    private static final Duration SHORTLY = Duration.ofMillis(5);
+    private static final Duration LINGER = Duration.ofMillis(5);
 
     /** The time that an ended stream has to commit and to leave its group. */
-    private static final Duration LEAVE = Duration.ofSeconds(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     /** Null if each stream creates its own client. */
     private final @Nullable TailraceClient client;
@@ -55,7 +55,7 @@ final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
     @Override
     public Flux<Flux<ReceiverRecord<K, V>>> receiveBatch(@Nullable Integer prefetch) {
         return receive(prefetch)
-                .bufferTimeout(options.together(), SHORTLY, true)
+                .bufferTimeout(options.maxBatchSize(), LINGER, true)
                 .map(Flux::fromIterable);
     }
 
@@ -80,7 +80,7 @@ final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
         }
         Mono<Void> leftOpen = mine.begin().then(mine.commit()); // aborts a transaction that a previous instance left open, whose offsets would block the group
         return leftOpen.thenMany(scheduled(deliveries(), prefetch))
-                .bufferTimeout(options.together(), SHORTLY, true)
+                .bufferTimeout(options.maxBatchSize(), LINGER, true)
                 .concatMap(
                         some -> mine.begin()
                                 .thenReturn(Flux.fromIterable(some)
@@ -108,7 +108,7 @@ final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
                 : Flux.using(
                         () -> SharedVertx.client(options.properties().options()),
                         this::deliveries,
-                        own -> Monos.of(own.close(LEAVE)).subscribe());
+                        own -> Monos.of(own.close(CLOSE_TIMEOUT)).subscribe());
     }
 
     private Flux<Delivery<K, V>> deliveries(TailraceClient from) {

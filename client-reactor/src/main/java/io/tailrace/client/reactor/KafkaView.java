@@ -17,27 +17,27 @@ import org.jspecify.annotations.Nullable;
 final class KafkaView {
 
     /** Implements the methods of a view by name. */
-    interface Answers {
+    interface Methods {
 
         /** @throws UnsupportedOperationException if the view does not support the method */
         @Nullable
-        Object to(String method, List<?> arguments);
+        Object invoke(String method, List<?> arguments);
     }
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private KafkaView() {}
 
     /**
      * Creates a view. It is a proxy, because the methods of these interfaces differ between versions of kafka-clients.
      */
-    static <T> T of(Class<T> type, Answers answers) {
+    static <T> T of(Class<T> type, Methods methods) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> switch (method.getName()) {
                     case "equals" -> self == arguments[0];
                     case "hashCode" -> System.identityHashCode(self);
                     case "toString" -> "Tailrace's " + type.getSimpleName();
-                    default -> answers.to(method.getName(), arguments == null ? List.of() : List.of(arguments));
+                    default -> methods.invoke(method.getName(), arguments == null ? List.of() : List.of(arguments));
                 }));
     }
 
@@ -46,8 +46,8 @@ final class KafkaView {
                 method + " is not supported here: the reactive client does this itself, see TailraceClient");
     }
 
-    static <T> T await(Uni<T> answer) {
-        return answer.await().atMost(PATIENCE);
+    static <T> T await(Uni<T> result) {
+        return result.await().atMost(TIMEOUT);
     }
 
     static List<PartitionInfo> partitions(TailraceClient client, String topic) {

@@ -70,10 +70,10 @@ final class OpenStream {
 
     @SuppressWarnings("unchecked") // no supported method uses the key or value type
     <K, V> Consumer<K, V> asConsumer() {
-        return KafkaView.of(Consumer.class, this::answer);
+        return KafkaView.of(Consumer.class, this::invoke);
     }
 
-    private @Nullable Object answer(String method, List<?> arguments) {
+    private @Nullable Object invoke(String method, List<?> arguments) {
         return switch (method) {
             case "assignment" -> assignment();
             case "subscription" ->

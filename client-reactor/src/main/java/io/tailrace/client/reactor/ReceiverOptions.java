@@ -244,7 +244,7 @@ public final class ReceiverOptions<K, V> {
     }
 
     /** Returns the maximum number of records in a batch or transaction. */
-    int together() {
+    int maxBatchSize() {
         return Integer.parseInt(
                 properties.getOrDefault("max.poll.records", 500).toString().trim());
     }
@@ -286,7 +286,7 @@ public final class ReceiverOptions<K, V> {
             return Membership.ofPartitions(group(), partitions);
         }
         if (topics.isEmpty()) {
-            throw new IllegalArgumentException("no topics: say so with subscription()");
+            throw new IllegalArgumentException("no topics are set; call subscription() or assignment()");
         }
         return Membership.of(group(), topics.toArray(new String[0]));
     }

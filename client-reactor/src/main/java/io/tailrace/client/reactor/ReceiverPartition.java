@@ -55,7 +55,7 @@ public final class ReceiverPartition {
     }
 
     private void run(Uni<Void> change) {
-        change.subscribe().with(done -> {}, failure -> log.warn("{} reads on as before", partition, failure));
+        change.subscribe().with(done -> {}, failure -> log.warn("cannot seek, pause or resume {}", partition, failure));
     }
 
     @Override

@@ -83,11 +83,11 @@ final class RecordSender<K, V> implements KafkaSender<K, V> {
 
     @SuppressWarnings("unchecked") // no supported method uses the key or value type
     private Producer<K, V> asProducer() {
-        return KafkaView.of(Producer.class, this::answer);
+        return KafkaView.of(Producer.class, this::invoke);
     }
 
     @SuppressWarnings("unchecked") // the arguments have the types that the interface declares
-    private @Nullable Object answer(String method, List<?> arguments) {
+    private @Nullable Object invoke(String method, List<?> arguments) {
         return switch (method) {
             case "partitionsFor" -> KafkaView.partitions(client.client(), (String) arguments.get(0));
             case "metrics" -> Map.of(); // the client reports its metrics through Vert.x

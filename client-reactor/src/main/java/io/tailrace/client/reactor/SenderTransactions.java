@@ -52,7 +52,7 @@ final class SenderTransactions<K, V> implements TransactionManager {
                             begun.success();
                         } else {
                             work.fail(new IllegalStateException(
-                                    "the transaction before took too long, and is still to be ended"));
+                                    "the previous transaction has timed out; abort it first"));
                         }
                     }))
                     .subscribe()

@@ -29,11 +29,11 @@ final class Channel {
                 .filter(attribute -> !text(attribute, "").isEmpty())
                 .findFirst()
                 .ifPresent(attribute -> {
-                    throw refused(attribute);
+                    throw unsupported(attribute);
                 });
     }
 
-    IllegalArgumentException refused(String attribute) {
+    IllegalArgumentException unsupported(String attribute) {
         return new IllegalArgumentException("channel %s: %s=%s is not supported by connector %s"
                 .formatted(name, attribute, text(attribute, ""), TailraceConnector.NAME));
     }
@@ -55,16 +55,16 @@ final class Channel {
         return name.replaceFirst("\\$\\d+$", "");
     }
 
-    String text(String attribute, String usual) {
-        return config.getOptionalValue(attribute, String.class).orElse(usual);
+    String text(String attribute, String defaultValue) {
+        return config.getOptionalValue(attribute, String.class).orElse(defaultValue);
     }
 
-    boolean is(String attribute, boolean usual) {
-        return config.getOptionalValue(attribute, Boolean.class).orElse(usual);
+    boolean is(String attribute, boolean defaultValue) {
+        return config.getOptionalValue(attribute, Boolean.class).orElse(defaultValue);
     }
 
-    int number(String attribute, int usual) {
-        return config.getOptionalValue(attribute, Integer.class).orElse(usual);
+    int number(String attribute, int defaultValue) {
+        return config.getOptionalValue(attribute, Integer.class).orElse(defaultValue);
     }
 
     /** Returns the channel's properties, with the application's {@code kafka.*} properties as defaults. */

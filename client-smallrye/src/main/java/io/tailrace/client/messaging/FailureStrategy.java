@@ -46,7 +46,7 @@ final class FailureStrategy {
             case "fail" -> Kind.FAIL;
             case "ignore" -> Kind.IGNORE;
             case "dead-letter-queue" -> Kind.DEAD_LETTER;
-            default -> throw channel.refused("failure-strategy");
+            default -> throw channel.unsupported("failure-strategy");
         };
     }
 

@@ -51,7 +51,7 @@ final class IncomingChannel {
         this.strategy = new FailureStrategy(channel, client);
         if (channel.text("commit-strategy", "").equals("ignore")) {
             throw new IllegalArgumentException(
-                    channel.refused("commit-strategy").getMessage() + "; remove it, transactions do not need it");
+                    channel.unsupported("commit-strategy").getMessage() + "; remove it, transactions do not need it");
         }
     }
 
@@ -72,7 +72,7 @@ final class IncomingChannel {
                 .onFailure()
                 .invoke(cause -> {
                     strategy.endChannel(cause);
-                    log.error("channel {} reads nothing more", channel.name(), cause);
+                    log.error("channel {} has failed and stops reading", channel.name(), cause);
                 });
         return channel.is("broadcast", false) ? all.broadcast().toAllSubscribers() : all;
     }

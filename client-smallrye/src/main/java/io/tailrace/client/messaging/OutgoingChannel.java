@@ -22,29 +22,29 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
 
     private final Channel channel;
     private final Producer<Object, Object> producer;
-    private final int atOnce;
-    private final boolean waits;
-    private final String usualTopic;
-    private final @Nullable String usualKey;
-    private final int usualPartition;
+    private final int maxInFlight;
+    private final boolean waitsForWrite;
+    private final String defaultTopic;
+    private final @Nullable String defaultKey;
+    private final int defaultPartition;
     private volatile @Nullable Subscription messages;
 
     OutgoingChannel(Channel channel, TailraceClient client) {
         this.channel = channel;
         KafkaProperties properties = channel.properties();
         this.producer = properties.apply(client.producer(properties.serializer(true), properties.serializer(false)));
-        this.atOnce = Math.max(1, channel.number("max-inflight-messages", 1_024));
-        this.waits = channel.is("waitForWriteCompletion", true);
-        this.usualTopic = channel.text("topic", channel.name());
+        this.maxInFlight = Math.max(1, channel.number("max-inflight-messages", 1_024));
+        this.waitsForWrite = channel.is("waitForWriteCompletion", true);
+        this.defaultTopic = channel.text("topic", channel.name());
         String key = channel.text("key", "");
-        this.usualKey = key.isEmpty() ? null : key;
-        this.usualPartition = channel.number("partition", -1);
+        this.defaultKey = key.isEmpty() ? null : key;
+        this.defaultPartition = channel.number("partition", -1);
     }
 
     @Override
     public void onSubscribe(Subscription subscription) {
         messages = subscription;
-        subscription.request(atOnce);
+        subscription.request(maxInFlight);
     }
 
     @Override
@@ -53,19 +53,19 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
                 .subscribe()
                 .with(
                         written -> {
-                            if (waits) {
+                            if (waitsForWrite) {
                                 settled(message.ack(), message);
                             }
                             next();
                         },
                         failure -> {
                             log.error("channel {}: a record could not be written", channel.name(), failure);
-                            if (waits) {
+                            if (waitsForWrite) {
                                 settled(message.nack(failure), message);
                             }
                             next();
                         });
-        if (!waits) {
+        if (!waitsForWrite) {
             settled(message.ack(), message);
         }
     }
@@ -98,39 +98,39 @@ final class OutgoingChannel implements Subscriber<Message<?>> {
         Object payload = message.getPayload();
         if (payload instanceof ProducerRecord<?, ?> whole) {
             return new ProducerRecord<>(
-                    whole.topic() == null ? usualTopic : whole.topic(),
+                    whole.topic() == null ? defaultTopic : whole.topic(),
                     whole.partition(),
                     whole.timestamp(),
                     whole.key(),
                     whole.value(),
                     whole.headers());
         }
-        Object key = usualKey;
+        Object key = defaultKey;
         if (payload instanceof Record<?, ?> pair) {
             key = pair.key();
             payload = pair.value();
         }
-        OutgoingKafkaRecordMetadata<?> said =
+        OutgoingKafkaRecordMetadata<?> metadata =
                 message.getMetadata(OutgoingKafkaRecordMetadata.class).orElse(null);
-        int partition = said == null || said.getPartition() < 0 ? usualPartition : said.getPartition();
+        int partition = metadata == null || metadata.getPartition() < 0 ? defaultPartition : metadata.getPartition();
         return new ProducerRecord<>(
-                said == null || said.getTopic() == null ? usualTopic : said.getTopic(),
+                metadata == null || metadata.getTopic() == null ? defaultTopic : metadata.getTopic(),
                 partition < 0 ? null : partition,
-                said == null || said.getTimestamp() == null
+                metadata == null || metadata.getTimestamp() == null
                         ? null
-                        : said.getTimestamp().toEpochMilli(),
-                said == null || said.getKey() == null ? key : said.getKey(),
+                        : metadata.getTimestamp().toEpochMilli(),
+                metadata == null || metadata.getKey() == null ? key : metadata.getKey(),
                 payload,
-                said == null ? null : said.getHeaders());
+                metadata == null ? null : metadata.getHeaders());
     }
 
     @Override
     public void onError(Throwable failure) {
-        log.error("channel {} writes nothing more", channel.name(), failure);
+        log.error("channel {} has failed and stops writing", channel.name(), failure);
     }
 
     @Override
     public void onComplete() {
-        log.debug("channel {} has come to its end", channel.name());
+        log.debug("channel {} has completed", channel.name());
     }
 }

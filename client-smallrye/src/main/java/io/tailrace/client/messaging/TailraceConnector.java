@@ -43,7 +43,7 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
 
     private record ReadinessSource(TailraceClient client, @Nullable IncomingChannel incoming) {}
 
-    private static final Duration LAST_WORK = Duration.ofSeconds(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final Map<ClientOptions, TailraceClient> clients = new ConcurrentHashMap<>();
     private final Map<String, IncomingChannel> incoming = new ConcurrentHashMap<>();
@@ -198,7 +198,7 @@ public class TailraceConnector implements InboundConnector, OutboundConnector, H
      * an event loop.
      */
     public void close() {
-        clients.values().forEach(client -> client.close(LAST_WORK).await().indefinitely());
+        clients.values().forEach(client -> client.close(CLOSE_TIMEOUT).await().indefinitely());
         clients.clear();
     }
 }

@@ -14,7 +14,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 public final class SnappyBlocks {
 
     /** Snappy's highest compression ratio: three bytes can encode a copy of 64. */
-    private static final int MOST_EXPANSION = 22;
+    private static final int MAX_EXPANSION = 22;
 
     private static final long MAGIC = 0x82_53_4e_41_50_50_59_00L;
     private static final int FIRST_OF_MAGIC = (int) (MAGIC >> 32);
@@ -84,7 +84,7 @@ public final class SnappyBlocks {
             byte next = bytes.get(at);
             unpacked |= (next & 0x7fL) << shift;
             if (next >= 0) {
-                if (unpacked > (long) MOST_EXPANSION * length) {
+                if (unpacked > (long) MAX_EXPANSION * length) {
                     break;
                 }
                 return (int) unpacked;

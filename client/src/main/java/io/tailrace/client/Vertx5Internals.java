@@ -25,14 +25,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The internals of Vert.x 5. */
-final class Vertx5Inside implements VertxInside {
+final class Vertx5Internals implements VertxInternals {
 
     /** The client type in the names of Vert.x metrics. */
     private static final String TYPE = "kafka";
 
     private final VertxInternal vertx;
 
-    Vertx5Inside(Vertx vertx) {
+    Vertx5Internals(Vertx vertx) {
         this.vertx = (VertxInternal) vertx;
     }
 
@@ -112,7 +112,7 @@ final class Vertx5Inside implements VertxInside {
         }
 
         @Override
-        public void answered(@Nullable Object request, int bytes) {
+        public void responded(@Nullable Object request, int bytes) {
             metrics.responseBegin((M) request, null);
             metrics.responseEnd((M) request);
             metrics.responseEnd((M) request, bytes);

@@ -45,14 +45,14 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the requests that write, read and delete records. */
-final class RecordAnswers {
+final class RecordHandlers {
 
     private final BrokerLock broker;
     private final MemoryTopics topics;
-    private final TransactionAnswers transactions;
+    private final TransactionHandlers transactions;
     private final Faults faults;
 
-    RecordAnswers(BrokerLock broker, MemoryTopics topics, TransactionAnswers transactions, Faults faults, Apis apis) {
+    RecordHandlers(BrokerLock broker, MemoryTopics topics, TransactionHandlers transactions, Faults faults, Apis apis) {
         this.broker = broker;
         this.topics = topics;
         this.transactions = transactions;

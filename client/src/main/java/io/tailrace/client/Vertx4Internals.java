@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The internals of Vert.x 4.5. The client is compiled against Vert.x 5, so it calls them by reflection. */
-final class Vertx4Inside implements VertxInside {
+final class Vertx4Internals implements VertxInternals {
 
     private static final String VERTX = "io.vertx.core.impl.VertxInternal";
     private static final String CONTEXT = "io.vertx.core.impl.ContextInternal";
@@ -30,7 +30,7 @@ final class Vertx4Inside implements VertxInside {
 
     private final Vertx vertx;
 
-    Vertx4Inside(Vertx vertx) {
+    Vertx4Internals(Vertx vertx) {
         this.vertx = vertx;
     }
 
@@ -178,7 +178,7 @@ final class Vertx4Inside implements VertxInside {
         }
 
         @Override
-        public void answered(@Nullable Object request, int bytes) {
+        public void responded(@Nullable Object request, int bytes) {
             call(TYPE, metrics, "responseBegin", new Class<?>[] {Object.class, Object.class}, request, null);
             on("responseEnd", request, bytes);
         }

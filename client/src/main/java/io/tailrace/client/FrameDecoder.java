@@ -7,20 +7,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Splits a broker's byte stream into frames with a length prefix. Each byte is copied once, into its frame. */
-final class Frames implements Consumer<ByteBuf> {
+final class FrameDecoder implements Consumer<ByteBuf> {
 
     private static final int MAX_BYTES = 128 << 20;
 
-    private final Consumer<ByteBuffer> taker;
-    private final Runnable nonsense;
+    private final Consumer<ByteBuffer> onFrame;
+    private final Runnable onInvalidLength;
     private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
     private @Nullable ByteBuffer frame;
     private boolean isBroken;
 
-    /** @param nonsense called once for an invalid length; all later input is ignored */
-    Frames(Consumer<ByteBuffer> taker, Runnable nonsense) {
-        this.taker = taker;
-        this.nonsense = nonsense;
+    /** @param onInvalidLength called once for an invalid length; all later input is ignored */
+    FrameDecoder(Consumer<ByteBuffer> onFrame, Runnable onInvalidLength) {
+        this.onFrame = onFrame;
+        this.onInvalidLength = onInvalidLength;
     }
 
     @Override
@@ -39,7 +39,7 @@ final class Frames implements Consumer<ByteBuf> {
                 length.clear();
             } else {
                 frame = null;
-                taker.accept(into);
+                onFrame.accept(into);
             }
         }
     }
@@ -47,7 +47,7 @@ final class Frames implements Consumer<ByteBuf> {
     private void begin(int bytes) {
         if (bytes <= 0 || bytes > MAX_BYTES) {
             isBroken = true;
-            nonsense.run();
+            onInvalidLength.run();
         } else {
             frame = ByteBuffer.allocate(bytes);
         }

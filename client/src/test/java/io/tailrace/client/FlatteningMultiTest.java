@@ -14,15 +14,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class OneByOneTest {
+class FlatteningMultiTest {
 
     /** Every third is left out. */
     private static Integer make(int number) {
         return number % 3 == 2 ? null : number;
     }
 
-    private static OneByOne<Integer> of(Multi<List<Integer>> portions) {
-        return new OneByOne<>(portions.map(portion -> LazyIterators.map(portion, OneByOneTest::make)));
+    private static FlatteningMulti<Integer> of(Multi<List<Integer>> portions) {
+        return new FlatteningMulti<>(portions.map(portion -> LazyIterators.map(portion, FlatteningMultiTest::make)));
     }
 
     @Test
@@ -45,7 +45,7 @@ class OneByOneTest {
     @Test
     void whatCannotBeMadeEndsTheStreamAfterWhatCameBefore() {
         AtomicInteger cancelled = new AtomicInteger();
-        new OneByOne<>(Multi.createBy()
+        new FlatteningMulti<>(Multi.createBy()
                         .repeating()
                         .supplier(() -> LazyIterators.map(List.of(1, 0, 2), number -> 10 / number))
                         .indefinitely()

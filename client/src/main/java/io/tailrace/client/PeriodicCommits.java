@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Commits acknowledged records once a second and on request, with one commit in flight at a time. It runs only on the
  * client's context.
  */
-final class RegularCommits {
+final class PeriodicCommits {
 
-    private static final Logger log = LoggerFactory.getLogger(RegularCommits.class);
+    private static final Logger log = LoggerFactory.getLogger(PeriodicCommits.class);
     private static final long PERIOD_MS = 1_000;
     private static final long STUCK_MS = Duration.ofMinutes(1).toMillis();
 
@@ -39,7 +39,7 @@ final class RegularCommits {
     private @Nullable Promise<Void> next;
 
     /** @param ledgers supplies the ledgers of the owned partitions */
-    RegularCommits(
+    PeriodicCommits(
             Vertx vertx,
             String group,
             Supplier<Map<TopicPartition, AckLedger>> ledgers,
@@ -63,7 +63,7 @@ final class RegularCommits {
             return;
         }
         commitNow().onFailure(failure -> {
-            if (!Attempts.isPassing(failure) && !failure.toString().equals(lastRefusal)) {
+            if (!Retries.isRetriable(failure) && !failure.toString().equals(lastRefusal)) {
                 lastRefusal = failure.toString();
                 log.warn("group {} does not store the offsets of this member: {}", group, lastRefusal);
             }
@@ -107,7 +107,7 @@ final class RegularCommits {
         if (!ledger.isLost() || failure instanceof CommitFailedException) {
             return Future.failedFuture(failure);
         }
-        return ledger.isCommitted(end) ? Future.succeededFuture() : Future.failedFuture(comesAgain(partition, end));
+        return ledger.isCommitted(end) ? Future.succeededFuture() : Future.failedFuture(partitionLost(partition, end));
     }
 
     /** Commits, and fails unless the group then has all offsets before the end. */
@@ -118,13 +118,13 @@ final class RegularCommits {
             }
             return Future.failedFuture(
                     ledger.isLost()
-                            ? comesAgain(partition, end)
-                            : new RetriableCommitFailedException("a transaction commits for " + partition));
+                            ? partitionLost(partition, end)
+                            : new RetriableCommitFailedException("a transaction is committing the offset of " + partition));
         });
     }
 
-    private static CommitFailedException comesAgain(TopicPartition partition, long end) {
+    private static CommitFailedException partitionLost(TopicPartition partition, long end) {
         return new CommitFailedException(partition + " went to another member, or the stream ended, before offset "
-                + (end - 1) + " was committed: it comes again");
+                + (end - 1) + " was committed; the record is delivered again");
     }
 }

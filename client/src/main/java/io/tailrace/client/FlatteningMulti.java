@@ -16,26 +16,26 @@ import org.jspecify.annotations.Nullable;
  * next} only on demand, so an iterator can create its items lazily. One operator does all this, because each operator
  * adds cost to every record.
  */
-final class OneByOne<T> extends AbstractMulti<T> {
+final class FlatteningMulti<T> extends AbstractMulti<T> {
 
     private final Multi<Iterator<@Nullable T>> portions;
 
     /** @param portions the iterators; their null items are dropped */
-    OneByOne(Multi<Iterator<@Nullable T>> portions) {
+    FlatteningMulti(Multi<Iterator<@Nullable T>> portions) {
         this.portions = portions;
     }
 
     @Override
     public void subscribe(MultiSubscriber<? super T> subscriber) {
-        portions.subscribe().withSubscriber(new Handing<>(subscriber));
+        portions.subscribe().withSubscriber(new DrainLoop<>(subscriber));
     }
 
     /** Serializes emissions: a thread that finds another thread emitting leaves its work to that thread. */
-    private static final class Handing<T> implements MultiSubscriber<Iterator<@Nullable T>>, Subscription {
+    private static final class DrainLoop<T> implements MultiSubscriber<Iterator<@Nullable T>>, Subscription {
 
         private final MultiSubscriber<? super T> subscriber;
-        private final AtomicLong wanted = new AtomicLong();
-        private final AtomicInteger news = new AtomicInteger();
+        private final AtomicLong requested = new AtomicLong();
+        private final AtomicInteger wip = new AtomicInteger();
 
         private volatile @Nullable Subscription portions;
 
@@ -43,15 +43,15 @@ final class OneByOne<T> extends AbstractMulti<T> {
         private volatile @Nullable Iterator<@Nullable T> portion;
 
         /** True once the upstream has completed or failed. */
-        private volatile boolean isThrough;
+        private volatile boolean isDone;
 
-        private volatile boolean isOver;
+        private volatile boolean isTerminated;
         private volatile @Nullable Throwable failure;
 
         /** True while an iterator is requested. Only the emitting thread uses it. */
-        private boolean isAsked;
+        private boolean isRequested;
 
-        Handing(MultiSubscriber<? super T> subscriber) {
+        DrainLoop(MultiSubscriber<? super T> subscriber) {
             this.subscriber = subscriber;
         }
 
@@ -64,20 +64,20 @@ final class OneByOne<T> extends AbstractMulti<T> {
         @Override
         public void onItem(Iterator<@Nullable T> items) {
             portion = items;
-            handOut();
+            emit();
         }
 
         @Override
         public void onFailure(Throwable cause) {
             failure = cause;
-            isThrough = true;
-            handOut();
+            isDone = true;
+            emit();
         }
 
         @Override
         public void onCompletion() {
-            isThrough = true;
-            handOut();
+            isDone = true;
+            emit();
         }
 
         @Override
@@ -87,54 +87,54 @@ final class OneByOne<T> extends AbstractMulti<T> {
                 subscriber.onFailure(Subscriptions.getInvalidRequestException());
                 return;
             }
-            Subscriptions.add(wanted, items);
-            handOut();
+            Subscriptions.add(requested, items);
+            emit();
         }
 
         @Override
         public void cancel() {
-            isOver = true;
+            isTerminated = true;
             Subscription upstream = portions;
             if (upstream != null) {
                 upstream.cancel();
             }
         }
 
-        private void handOut() {
+        private void emit() {
             int seen = 1;
-            if (news.getAndIncrement() == 0) {
+            if (wip.getAndIncrement() == 0) {
                 while (seen != 0) {
-                    goOn();
-                    seen = news.addAndGet(-seen);
+                    drain();
+                    seen = wip.addAndGet(-seen);
                 }
             }
         }
 
-        private void goOn() {
-            boolean isLast = isThrough; // read before the portion, because the last portion is set before this flag
+        private void drain() {
+            boolean isLast = isDone; // read before the portion, because the last portion is set before this flag
             Iterator<@Nullable T> items = portion;
-            if (items != null && handOut(items)) {
+            if (items != null && emit(items)) {
                 portion = null;
                 items = null;
-                isAsked = false;
+                isRequested = false;
             }
             Subscription upstream = portions;
-            if (items != null || isOver || upstream == null) {
+            if (items != null || isTerminated || upstream == null) {
                 return;
             }
             if (isLast) {
                 end();
-            } else if (!isAsked && wanted.get() > 0) {
-                isAsked = true;
+            } else if (!isRequested && requested.get() > 0) {
+                isRequested = true;
                 upstream.request(1);
             }
         }
 
         /** Emits items up to the demand. Returns true if the iterator is exhausted. */
-        private boolean handOut(Iterator<@Nullable T> items) {
-            long limit = wanted.get();
+        private boolean emit(Iterator<@Nullable T> items) {
+            long limit = requested.get();
             long given = 0;
-            while (!isOver && given < limit && items.hasNext()) {
+            while (!isTerminated && given < limit && items.hasNext()) {
                 T item;
                 try {
                     item = items.next();
@@ -149,13 +149,13 @@ final class OneByOne<T> extends AbstractMulti<T> {
                 }
             }
             if (limit != Long.MAX_VALUE) {
-                wanted.addAndGet(-given);
+                requested.addAndGet(-given);
             }
             return !items.hasNext();
         }
 
         private void end() {
-            isOver = true;
+            isTerminated = true;
             Throwable cause = failure;
             if (cause == null) {
                 subscriber.onCompletion();

@@ -9,31 +9,31 @@ import java.util.Deque;
  * A pool of buffers for batches. Allocating such a buffer costs more than filling it. It runs only on the client's
  * context.
  */
-final class Buffers {
+final class BufferPool {
 
     /** The maximum number of free buffers of each size. */
-    private static final int SPARE = 4;
+    private static final int MAX_FREE = 4;
 
-    private static final int SMALLEST_BITS = 12;
-    private static final int LARGEST_BITS = 20;
+    private static final int MIN_BITS = 12;
+    private static final int MAX_BITS = 20;
 
-    private final Deque<ByteBuffer>[] spare;
+    private final Deque<ByteBuffer>[] free;
 
     @SuppressWarnings({"unchecked", "rawtypes"}) // Java has no arrays of generic types
-    Buffers() {
-        spare = new Deque[LARGEST_BITS + 1];
-        for (int bits = SMALLEST_BITS; bits <= LARGEST_BITS; bits++) {
-            spare[bits] = new ArrayDeque<>(SPARE);
+    BufferPool() {
+        free = new Deque[MAX_BITS + 1];
+        for (int bits = MIN_BITS; bits <= MAX_BITS; bits++) {
+            free[bits] = new ArrayDeque<>(MAX_FREE);
         }
     }
 
     /** Returns a buffer with at least this capacity. */
     ByteBuffer take(int bytes) {
-        int bits = Math.max(SMALLEST_BITS, Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1));
-        if (bits > LARGEST_BITS) {
+        int bits = Math.max(MIN_BITS, Integer.SIZE - Integer.numberOfLeadingZeros(bytes - 1));
+        if (bits > MAX_BITS) {
             return ByteBuffer.allocate(bytes);
         }
-        ByteBuffer used = spare[bits].poll();
+        ByteBuffer used = free[bits].poll();
         return used == null ? ByteBuffer.allocate(1 << bits) : used.clear();
     }
 
@@ -41,10 +41,10 @@ final class Buffers {
     void giveBack(ByteBuffer used) {
         int bits = Integer.numberOfTrailingZeros(used.capacity());
         if (Integer.bitCount(used.capacity()) == 1
-                && bits >= SMALLEST_BITS
-                && bits <= LARGEST_BITS
-                && spare[bits].size() < SPARE) {
-            spare[bits].add(used);
+                && bits >= MIN_BITS
+                && bits <= MAX_BITS
+                && free[bits].size() < MAX_FREE) {
+            free[bits].add(used);
         }
     }
 }

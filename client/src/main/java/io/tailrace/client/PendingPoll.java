@@ -6,46 +6,46 @@ import io.vertx.core.Promise;
 import org.jspecify.annotations.Nullable;
 
 /** Holds the single caller that waits for the next value. It runs only on the client's context. */
-final class Asker<T> {
+final class PendingPoll<T> {
 
-    private @Nullable Promise<T> asked;
+    private @Nullable Promise<T> promise;
 
     boolean isWaiting() {
-        return asked != null;
+        return promise != null;
     }
 
     /** Returns a future of the next value. The previous future must have completed. */
-    Future<T> ask() {
-        Promise<T> mine = Promise.promise();
-        asked = mine;
-        return mine.future();
+    Future<T> await() {
+        Promise<T> current = Promise.promise();
+        promise = current;
+        return current.future();
     }
 
     /** Passes the value to the waiting caller. Returns false if there is none. */
-    boolean answer(T what) {
-        Promise<T> mine = take();
-        if (mine != null) {
-            mine.complete(what);
+    boolean complete(T value) {
+        Promise<T> current = take();
+        if (current != null) {
+            current.complete(value);
         }
-        return mine != null;
+        return current != null;
     }
 
     void fail(Throwable cause) {
-        Promise<T> mine = take();
-        if (mine != null) {
-            mine.fail(cause);
+        Promise<T> current = take();
+        if (current != null) {
+            current.fail(cause);
         }
     }
 
     /** Forgets the waiting caller without completing its future. */
-    void leave() {
-        asked = null;
+    void cancel() {
+        promise = null;
     }
 
     /** Clears the promise before it is completed, because its handler may wait again at once. */
     private @Nullable Promise<T> take() {
-        Promise<T> mine = asked;
-        asked = null;
-        return mine;
+        Promise<T> current = promise;
+        promise = null;
+        return current;
     }
 }

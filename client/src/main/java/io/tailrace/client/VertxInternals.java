@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * The operations that the public API of Vert.x lacks. Vert.x 4 and 5 have them in different internal classes, and the
  * client supports both.
  */
-interface VertxInside {
+interface VertxInternals {
 
     /** Reports the requests to one broker to the Vert.x metrics. */
     interface Requests {
 
-        /** Reports a request, and returns the handle to pass to {@link #answered} or {@link #lost}. */
+        /** Reports a request, and returns the handle to pass to {@link #responded} or {@link #lost}. */
         @Nullable
         Object sent(String api, int bytes);
 
-        void answered(@Nullable Object request, int bytes);
+        void responded(@Nullable Object request, int bytes);
 
         void lost(@Nullable Object request);
 
@@ -67,7 +67,7 @@ interface VertxInside {
     @Nullable
     VertxTracer<?, ?> tracer();
 
-    static VertxInside of(Vertx vertx) {
-        return Vertx4Inside.isThere() ? new Vertx4Inside(vertx) : new Vertx5Inside(vertx);
+    static VertxInternals of(Vertx vertx) {
+        return Vertx4Internals.isThere() ? new Vertx4Internals(vertx) : new Vertx5Internals(vertx);
     }
 }

@@ -7,7 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /** Supplies the producer id and epoch of a {@link Writer}. It runs only on the client's context. */
-interface Identities {
+interface IdentitySource {
 
     /** Returns the identity for a partition. Called before its first batch, and again after {@link #renounce}. */
     Future<Identity> of(TopicPartition partition);

@@ -16,39 +16,39 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 
 /** Retries operations with exponential backoff until the client closes. It runs only on the client's context. */
-final class Attempts {
+final class Retries {
 
-    private static final long FIRST_PAUSE_MS = 20;
-    private static final long LONGEST_PAUSE_MS = 1_000;
+    private static final long INITIAL_BACKOFF_MS = 20;
+    private static final long MAX_BACKOFF_MS = 1_000;
 
     private final Vertx vertx;
     private final Set<Promise<Void>> pauses = new HashSet<>();
     private @Nullable Throwable end;
 
-    Attempts(Vertx vertx) {
+    Retries(Vertx vertx) {
         this.vertx = vertx;
     }
 
     /** Returns true for Kafka's retriable errors and for I/O failures. */
-    static boolean isPassing(Throwable failure) {
+    static boolean isRetriable(Throwable failure) {
         return failure instanceof RetriableException || failure instanceof IOException;
     }
 
-    /** @param patience returns, for a retriable failure, how long after the first attempt it is still retried */
-    <T> Future<T> until(Function<Throwable, Duration> patience, Supplier<Future<T>> attempt) {
-        return next(patience, attempt, System.nanoTime(), FIRST_PAUSE_MS);
+    /** @param timeout returns, for a retriable failure, how long after the first attempt it is still retried */
+    <T> Future<T> until(Function<Throwable, Duration> timeout, Supplier<Future<T>> attempt) {
+        return next(timeout, attempt, System.nanoTime(), INITIAL_BACKOFF_MS);
     }
 
     private <T> Future<T> next(
-            Function<Throwable, Duration> patience, Supplier<Future<T>> attempt, long beginNs, long pauseMs) {
+            Function<Throwable, Duration> timeout, Supplier<Future<T>> attempt, long startNs, long pauseMs) {
         if (end != null) {
             return Future.failedFuture(end);
         }
         return attempt.get().recover(failure -> {
-            long nextNs = System.nanoTime() - beginNs + pauseMs * 1_000_000;
-            return isPassing(failure) && nextNs < patience.apply(failure).toNanos()
+            long nextNs = System.nanoTime() - startNs + pauseMs * 1_000_000;
+            return isRetriable(failure) && nextNs < timeout.apply(failure).toNanos()
                     ? pause(pauseMs)
-                            .compose(over -> next(patience, attempt, beginNs, Math.min(LONGEST_PAUSE_MS, 2 * pauseMs)))
+                            .compose(over -> next(timeout, attempt, startNs, Math.min(MAX_BACKOFF_MS, 2 * pauseMs)))
                     : Future.failedFuture(failure);
         });
     }
@@ -74,11 +74,11 @@ final class Attempts {
     }
 
     /** Returns the result of the work, or fails if the timeout expires first. The work is not cancelled. */
-    static <T> Future<T> within(Vertx vertx, Duration atMost, Future<T> work) {
+    static <T> Future<T> within(Vertx vertx, Duration timeout, Future<T> work) {
         Promise<T> outcome = Promise.promise();
         long timer = vertx.setTimer(
-                Math.max(1, atMost.toMillis()),
-                late -> outcome.tryFail(new TimeoutException("not done in " + atMost.toMillis() + " ms")));
+                Math.max(1, timeout.toMillis()),
+                late -> outcome.tryFail(new TimeoutException("timed out after " + timeout.toMillis() + " ms")));
         work.onComplete(done -> {
             vertx.cancelTimer(timer);
             if (done.succeeded()) {

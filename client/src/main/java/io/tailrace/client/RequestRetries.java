@@ -10,11 +10,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Sends admin requests, and retries them after retriable errors. It runs only on the client's context. */
-final class Questions {
+final class RequestRetries {
 
     private final Brokers brokers;
 
-    Questions(Brokers brokers) {
+    RequestRetries(Brokers brokers) {
         this.brokers = brokers;
     }
 
@@ -24,19 +24,19 @@ final class Questions {
             ApiMessage request,
             int version,
             Function<R, @Nullable Throwable> refusal) {
-        return brokers.patiently(() -> whom.get()
+        return brokers.withRetries(() -> whom.get()
                         .compose(connection -> connection.<R>ask(request, version))
-                        .compose(answer -> {
-                            Throwable no = refusal.apply(answer);
+                        .compose(response -> {
+                            Throwable no = refusal.apply(response);
                             return no == null
-                                            || !Attempts.isPassing(no)
+                                            || !Retries.isRetriable(no)
                                             || no instanceof UnknownTopicOrPartitionException
-                                    ? Future.succeededFuture(answer)
+                                    ? Future.succeededFuture(response)
                                     : Future.failedFuture(no);
                         }))
-                .compose(answer -> {
-                    Throwable no = refusal.apply(answer);
-                    return no == null ? Future.succeededFuture(answer) : Future.failedFuture(no);
+                .compose(response -> {
+                    Throwable no = refusal.apply(response);
+                    return no == null ? Future.succeededFuture(response) : Future.failedFuture(no);
                 });
     }
 

@@ -13,19 +13,19 @@ import org.apache.kafka.common.Uuid;
  * Replaces the group protocol when the application chooses the partitions. The coordinator only stores offsets. It runs
  * only on the client's context.
  */
-final class ChosenPartitions implements GroupProtocol {
+final class ManualAssignment implements GroupProtocol {
 
     private final Set<TopicPartition> partitions;
     private final Member member;
 
-    ChosenPartitions(Set<TopicPartition> partitions, Member member) {
+    ManualAssignment(Set<TopicPartition> partitions, Member member) {
         this.partitions = partitions;
         this.member = member;
     }
 
     @Override
-    public Seat seat() {
-        return Seat.NONE;
+    public MemberHandle handle() {
+        return MemberHandle.NONE;
     }
 
     @Override
@@ -37,7 +37,7 @@ final class ChosenPartitions implements GroupProtocol {
     }
 
     @Override
-    public void moved(boolean hasGivenBack) {}
+    public void moved(boolean hasRevoked) {}
 
     @Override
     public Future<Void> leave() {

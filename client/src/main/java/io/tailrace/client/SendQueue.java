@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Passes records from any thread to the client's context, and their outcomes back to the senders' contexts. Each task
  * moves all queued items, because a task for each record would cost more than the record.
  */
-final class Sending<K, V> {
+final class SendQueue<K, V> {
 
     private final Bridge bridge;
     private final Writer writer;
@@ -33,7 +33,7 @@ final class Sending<K, V> {
     private List<Sent> over = new ArrayList<>();
 
     /** @param encoder called on each subscriber's thread, because a serializer may be slow */
-    Sending(Bridge bridge, Writer writer, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+    SendQueue(Bridge bridge, Writer writer, Function<ProducerRecord<K, V>, Outgoing> encoder) {
         this.bridge = bridge;
         this.writer = writer;
         this.encoder = encoder;
@@ -53,7 +53,7 @@ final class Sending<K, V> {
                     subscriber.onFailure(unserializable);
                     return;
                 }
-                encoded.isSentFor(sent);
+                encoded.setReceipt(sent);
                 arrived.add(encoded);
                 if (isTaking.compareAndSet(false, true)) {
                     bridge.own().runOnContext(go -> take());
@@ -113,7 +113,7 @@ final class Sending<K, V> {
         private void end() {
             over.add(this);
             if (over.size() == 1) {
-                bridge.own().runOnContext(go -> Sending.this.report());
+                bridge.own().runOnContext(go -> SendQueue.this.report());
             }
         }
 

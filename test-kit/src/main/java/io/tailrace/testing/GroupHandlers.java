@@ -73,7 +73,7 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the requests for groups and offsets, in both group protocols. */
-final class GroupAnswers {
+final class GroupHandlers {
 
     private static final long AS_LONG_AS_OTHERS = -1;
 
@@ -90,12 +90,12 @@ final class GroupAnswers {
     private final MemoryTopics topics;
     private final Runnable onRequest;
     private final MemoryCoordinator<GroupRequest, GroupAnswer, GroupFollowUp> coordinator;
-    private TopicAnswers.@Nullable Address address;
+    private TopicHandlers.@Nullable Address address;
     private final Set<String> seen = new HashSet<>();
     private int lastMember;
 
     /** @param onRequest runs after each request that may have moved partitions */
-    GroupAnswers(BrokerLock broker, MemoryTopics topics, Apis apis, Runnable onRequest) {
+    GroupHandlers(BrokerLock broker, MemoryTopics topics, Apis apis, Runnable onRequest) {
         this.topics = topics;
         this.onRequest = onRequest;
         this.coordinator = new MemoryCoordinator<>(
@@ -123,7 +123,7 @@ final class GroupAnswers {
         return coordinator;
     }
 
-    void setAddress(TopicAnswers.Address address) {
+    void setAddress(TopicHandlers.Address address) {
         this.address = address;
     }
 
@@ -141,7 +141,7 @@ final class GroupAnswers {
     }
 
     private FindCoordinatorResponseData find(Caller caller, FindCoordinatorRequestData request) {
-        TopicAnswers.Address at = Objects.requireNonNull(address);
+        TopicHandlers.Address at = Objects.requireNonNull(address);
         FindCoordinatorResponseData response = new FindCoordinatorResponseData();
         if (caller.version() < 4) {
             return response.setNodeId(BrokerLock.NODE_ID).setHost(at.host()).setPort(at.port());

@@ -17,7 +17,7 @@ import org.apache.kafka.common.errors.CorruptRecordException;
  * Fetched records that the application has not taken yet, still compressed. Partitions take turns, so that a large one delays no
  * other. Pure.
  */
-final class Arrived {
+final class FetchBuffer {
 
     /** The fetched records of one partition. */
     record Part(PartitionCursor cursor, PackedRecords records) {
@@ -28,12 +28,12 @@ final class Arrived {
         }
     }
 
-    private record Answer(int node, Deque<Part> parts) {}
+    private record Response(int node, Deque<Part> parts) {}
 
     /** The node id of a response that holds only a resumed partition. */
     private static final int NONE = -1;
 
-    private final Deque<Answer> answers = new ArrayDeque<>();
+    private final Deque<Response> responses = new ArrayDeque<>();
 
     /** The records of paused partitions. */
     private final Map<TopicPartition, Part> parked = new HashMap<>();
@@ -42,7 +42,7 @@ final class Arrived {
 
     /** @param parts must not be empty */
     void add(int node, Deque<Part> parts) {
-        answers.add(new Answer(node, parts));
+        responses.add(new Response(node, parts));
         nodes.add(node);
     }
 
@@ -52,7 +52,7 @@ final class Arrived {
     }
 
     boolean isEmpty() {
-        return answers.isEmpty() && parked.isEmpty();
+        return responses.isEmpty() && parked.isEmpty();
     }
 
     /**
@@ -63,9 +63,9 @@ final class Arrived {
      */
     void take(int bytes, Predicate<KafkaException> skips, List<RawRecords> into) {
         int room = bytes;
-        while (room > 0 && !answers.isEmpty()) {
-            Answer answer = answers.remove();
-            Part part = answer.parts().remove();
+        while (room > 0 && !responses.isEmpty()) {
+            Response response = responses.remove();
+            Part part = response.parts().remove();
             PartitionCursor cursor = part.cursor();
             boolean hasMore = !cursor.isOver;
             if (cursor.isPaused && hasMore) {
@@ -84,15 +84,15 @@ final class Arrived {
                     cursor.moveTo(part.records().nextOffset());
                 }
                 if (hasMore) {
-                    answer.parts().add(part);
+                    response.parts().add(part);
                 } else {
                     part.close();
                 }
             }
-            if (answer.parts().isEmpty()) {
-                nodes.remove(answer.node());
+            if (response.parts().isEmpty()) {
+                nodes.remove(response.node());
             } else {
-                answers.add(answer);
+                responses.add(response);
             }
         }
     }
@@ -101,7 +101,7 @@ final class Arrived {
     void resume(TopicPartition partition) {
         Part part = parked.remove(partition);
         if (part != null) {
-            answers.add(new Answer(NONE, new ArrayDeque<>(List.of(part))));
+            responses.add(new Response(NONE, new ArrayDeque<>(List.of(part))));
         }
     }
 
@@ -113,8 +113,8 @@ final class Arrived {
     }
 
     void clear() {
-        answers.forEach(answer -> answer.parts().forEach(Part::close));
-        answers.clear();
+        responses.forEach(response -> response.parts().forEach(Part::close));
+        responses.clear();
         parked.values().forEach(Part::close);
         parked.clear();
         nodes.clear();

@@ -43,7 +43,7 @@ import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** Handles the requests for producer ids and transactions, and writes the transaction markers. */
-final class TransactionAnswers {
+final class TransactionHandlers {
 
     private static final TransactionRules RULES =
             new TransactionRules(TimeUnit.DAYS.toMillis(7), TimeUnit.HOURS.toMillis(1));
@@ -51,11 +51,11 @@ final class TransactionAnswers {
 
     private final BrokerLock broker;
     private final MemoryTopics topics;
-    private final GroupAnswers groups;
+    private final GroupHandlers groups;
     private final MemoryCoordinator<TransactionRequest, TransactionAnswer, TransactionMachine.Decided> coordinator;
     private long nextProducerId = FIRST_PRODUCER_ID;
 
-    TransactionAnswers(BrokerLock broker, MemoryTopics topics, GroupAnswers groups, Apis apis) {
+    TransactionHandlers(BrokerLock broker, MemoryTopics topics, GroupHandlers groups, Apis apis) {
         this.broker = broker;
         this.topics = topics;
         this.groups = groups;

@@ -48,7 +48,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the requests for metadata, topics and their settings. */
-final class TopicAnswers {
+final class TopicHandlers {
 
     private static final int DEFAULT_PARTITIONS = 1;
     private static final byte SET_VALUE = 0;
@@ -58,10 +58,10 @@ final class TopicAnswers {
     record Address(String host, int port) {}
 
     private final MemoryTopics topics;
-    private final GroupAnswers groups;
+    private final GroupHandlers groups;
     private @Nullable Address address;
 
-    TopicAnswers(MemoryTopics topics, GroupAnswers groups, Apis apis) {
+    TopicHandlers(MemoryTopics topics, GroupHandlers groups, Apis apis) {
         this.topics = topics;
         this.groups = groups;
         apis.add(ApiKeys.METADATA, 1, 12, this::metadata);

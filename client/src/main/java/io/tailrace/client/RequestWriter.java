@@ -7,7 +7,7 @@ import java.util.List;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 /** Serializes a request without copying its large buffers, such as record batches. */
-final class Pieces extends ByteBufferAccessor {
+final class RequestWriter extends ByteBufferAccessor {
 
     private static final int LARGE_BYTES = 1 << 10;
 
@@ -15,7 +15,7 @@ final class Pieces extends ByteBufferAccessor {
     private int begin;
 
     /** @param rest the buffer for all small fields */
-    Pieces(ByteBuffer rest) {
+    RequestWriter(ByteBuffer rest) {
         super(rest);
     }
 

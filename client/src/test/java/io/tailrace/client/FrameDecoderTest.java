@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class FramesTest {
+class FrameDecoderTest {
 
     private final List<String> taken = new ArrayList<>();
-    private final Frames frames =
-            new Frames(bytes -> taken.add(new String(bytes.array(), UTF_8)), () -> taken.add("nonsense"));
+    private final FrameDecoder frames =
+            new FrameDecoder(bytes -> taken.add(new String(bytes.array(), UTF_8)), () -> taken.add("nonsense"));
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 5, 7, 100})
