@@ -18,7 +18,6 @@ final class Bridge {
     private final Context own;
     private final Context forOthers;
     private final Traces traces;
-    private final List<FailureLog.Listener> failureListeners = new CopyOnWriteArrayList<>();
 
     Bridge(VertxInternals vertx) {
         this.own = vertx.newLastingContext();
@@ -29,10 +28,6 @@ final class Bridge {
     /** Returns the client's context, to which connections and all protocol state are confined. */
     Context own() {
         return own;
-    }
-
-    List<FailureLog.Listener> failureListeners() {
-        return failureListeners;
     }
 
     Traces traces() {

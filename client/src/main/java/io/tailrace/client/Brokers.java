@@ -70,10 +70,10 @@ final class Brokers {
     private int nextTried;
     private long refreshTimer = -1;
 
-    Brokers(Vertx vertx, VertxInternals internals, ClientOptions options) {
+    Brokers(Vertx vertx, VertxInternals internals, ClientOptions options, ConnectionSecurity security) {
         this.vertx = vertx;
         this.options = options;
-        this.connections = new Connections(vertx, internals, options);
+        this.connections = new Connections(vertx, internals, options, security);
         this.attempts = new Retries(vertx);
         this.bootstrap =
                 options.bootstrapServers().stream().map(Brokers::address).toList();

@@ -39,7 +39,7 @@ public final class ClientSecurity {
         }
     }
 
-    static final String OAUTHBEARER = "OAUTHBEARER";
+    private static final String OAUTHBEARER = ConnectionSecurity.OAUTHBEARER;
 
     private static final String HOST_NAMES = "HTTPS";
 
@@ -104,13 +104,6 @@ public final class ClientSecurity {
                 new IssuedTokens(issuer, client, secret, scope));
     }
 
-    Future<String> token(VertxInternals vertx, Context own) {
-        return tokens == null
-                ? Future.failedFuture(
-                        new IllegalArgumentException("OAUTHBEARER needs tokens: ClientSecurity.withTokens"))
-                : tokens.next(vertx, own);
-    }
-
     public Optional<ClientSSLOptions> tls() {
         return Optional.ofNullable(encryption).map(Encryption::options);
     }
@@ -119,20 +112,8 @@ public final class ClientSecurity {
         return login;
     }
 
-    void encrypt(NetClientOptions options) {
-        if (encryption != null) {
-            encryption.apply(options);
-        }
-    }
-
-    void encrypt(HttpClientOptions options) {
-        if (encryption != null) {
-            encryption.apply(options);
-        }
-    }
-
-    boolean isEncrypted() {
-        return encryption != null;
+    ConnectionSecurity forConnections() {
+        return new ConnectionSecurity(encryption, login, tokens);
     }
 
     @Override

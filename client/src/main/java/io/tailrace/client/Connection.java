@@ -106,7 +106,7 @@ final class Connection {
             Vertx vertx,
             VertxInternals internals,
             NetSocket socket,
-            ClientOptions options,
+            ClientOptions options, ConnectionSecurity security,
             String broker,
             FirstContact contact,
             @Nullable Requests metrics) {
@@ -118,9 +118,9 @@ final class Connection {
                     response.apiKeys().forEach(api -> connection.versions.put(api.apiKey(), api));
                     return connection;
                 })
-                .compose(negotiated -> options.security()
+                .compose(negotiated -> security
                         .login()
-                        .map(login -> new SaslLogin(vertx, connection, login, () -> options.security()
+                        .map(login -> new SaslLogin(vertx, connection, login, () -> security
                                         .token(internals, vertx.getOrCreateContext()))
                                 .run())
                         .orElseGet(() -> Future.succeededFuture(0L)))

@@ -56,7 +56,7 @@ final class Connections {
     /** For requests that brokers do not delay: metadata, offsets and most group requests. */
     static final Use ASK = new Use("ask");
 
-    private static final Logger log = LoggerFactory.getLogger(Connections.class);
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Connections");
     private static final int CONNECT_TIMEOUT_MS = 5_000;
 
     /**
@@ -73,6 +73,7 @@ final class Connections {
             new NetClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS).setTcpNoDelay(true);
     private @Nullable NetClient net;
     private final ClientOptions options;
+    private final ConnectionSecurity security;
     private final long idleMs;
     private final FirstContact contact = new FirstContact();
     private final Map<Key, Future<Connection>> open = new HashMap<>();
@@ -82,16 +83,17 @@ final class Connections {
 
     private @Nullable Throwable end;
 
-    Connections(Vertx vertx, VertxInternals internals, ClientOptions options) {
-        this(vertx, internals, options, IDLE_MS);
+    Connections(Vertx vertx, VertxInternals internals, ClientOptions options, ConnectionSecurity security) {
+        this(vertx, internals, options, security, IDLE_MS);
     }
 
-    Connections(Vertx vertx, VertxInternals internals, ClientOptions options, long idleMs) {
+    Connections(Vertx vertx, VertxInternals internals, ClientOptions options, ConnectionSecurity security, long idleMs) {
         this.idleMs = idleMs;
         this.vertx = vertx;
         this.internals = internals;
         this.options = options;
-        options.security().encrypt(tcp);
+        this.security = security;
+        security.encrypt(tcp);
     }
 
     /** Returns an open connection of this use to any broker, or null. */
@@ -126,7 +128,7 @@ final class Connections {
                         vertx,
                         internals,
                         socket,
-                        options,
+                        options, security,
                         address.toString(),
                         contact,
                         internals.requestsTo(address, options.clientId() + "-" + use.name())));

@@ -43,6 +43,7 @@ public final class Consumer<K, V> {
     private static final int TRANSACTION_PARALLELISM = 256;
     private static final long DECODER_PAUSE_MS = 1_000;
 
+    private final TailraceClient client;
     private final Vertx vertx;
     private final Bridge bridge;
     private final Brokers brokers;
@@ -50,13 +51,14 @@ public final class Consumer<K, V> {
     private final ClientOptions options;
     private final RecordDecoder<K, V> records;
 
-    Consumer(
+    Consumer(TailraceClient client,
             Vertx vertx,
             Bridge bridge,
             Brokers brokers,
             Lifecycle lifecycle,
             ClientOptions options,
             RecordDecoder<K, V> records) {
+        this.client = client;
         this.vertx = vertx;
         this.bridge = bridge;
         this.brokers = brokers;
@@ -74,7 +76,7 @@ public final class Consumer<K, V> {
      *     corrupt batch in the broker's log. The callback may run on an event loop and must not block
      */
     public Consumer<K, V> skipUnreadable(java.util.function.Consumer<? super KafkaException> onSkip) {
-        return new Consumer<>(vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip));
+        return new Consumer<>(client, vertx, bridge, brokers, lifecycle, options, records.skipping(onSkip));
     }
 
     /**
@@ -107,8 +109,7 @@ public final class Consumer<K, V> {
 
     private <L, W> Consumer<L, W> decoding(
             DeserializationExceptionOrigin part, Function<ConsumerRecord<K, V>, Uni<ConsumerRecord<L, W>>> step) {
-        return new Consumer<>(
-                vertx, bridge, brokers, lifecycle, options, new AsyncRecords<>(bridge, records, part, step));
+        return new Consumer<>(client, vertx, bridge, brokers, lifecycle, options, new AsyncRecords<>(bridge, records, part, step));
     }
 
     /** Decodes a record of a stream, and waits while the decoder's service is down. The item is null if the record is skipped. */
@@ -247,7 +248,7 @@ public final class Consumer<K, V> {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
-            GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, membership);
+            GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, membership.settings());
             Multi<List<GroupMember.Delivered>> portions = portions(
                             caller,
                             () -> lifecycle.open(member, caller).map(open -> begun(() -> begin(member, membership))),
@@ -410,13 +411,13 @@ public final class Consumer<K, V> {
         return Uni.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
-            GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, plan.membership());
+            GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, plan.membership().settings());
             RecordWork<K, V> each = new RecordWork<>(
                     bridge,
                     caller,
                     records,
-                    new Writer(vertx, brokers, options, lifecycle),
-                    new FailureLog(plan.membership().group(), bridge.failureListeners()));
+                    client.writer(),
+                    client.failureLog(plan.membership().group()));
             return bridge.uni(caller, () -> lifecycle.open(member, caller).compose(open -> {
                         begin(member, plan.membership());
                         return strategy.run(plan, member, each);

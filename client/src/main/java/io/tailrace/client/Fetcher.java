@@ -45,7 +45,7 @@ final class Fetcher {
         GROUP
     }
 
-    private static final Logger log = LoggerFactory.getLogger(Fetcher.class);
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Fetcher");
     private static final int FETCH_VERSION = 12;
     private static final int WAIT_MS = 500;
     private static final int PARTITION_BYTES = 1 << 20;

@@ -44,13 +44,13 @@ final class Gateway {
     private final VertxInternals vertx;
     private final Context context;
     private final Brokers brokers;
-    private final ClientSecurity security;
+    private final ConnectionSecurity security;
     private @Nullable HttpClient http;
     private int current;
     private int inFlight;
 
     /** @param urls separated by commas */
-    Gateway(String urls, VertxInternals vertx, Context context, Brokers brokers, ClientSecurity security) {
+    Gateway(String urls, VertxInternals vertx, Context context, Brokers brokers, ConnectionSecurity security) {
         this.urls = Arrays.stream(urls.split(",", -1))
                 .map(url -> checked(url.strip(), security))
                 .toList();
@@ -60,7 +60,7 @@ final class Gateway {
         this.security = security;
     }
 
-    private static String checked(String url, ClientSecurity security) {
+    private static String checked(String url, ConnectionSecurity security) {
         if (!url.matches("https?://[^/?#@\\s]+(/[^?#\\s]*)?") || URI.create(url).getHost() == null) {
             throw new IllegalArgumentException("expected URLs such as http://localhost:8080, without a login");
         }
@@ -106,7 +106,7 @@ final class Gateway {
         if (login == null) {
             return Future.succeededFuture(request);
         }
-        return login.mechanism().equals(ClientSecurity.OAUTHBEARER)
+        return login.mechanism().equals(ConnectionSecurity.OAUTHBEARER)
                 ? security.token(vertx, context).map(token -> request.putHeader("Authorization", "Bearer " + token))
                 : Future.succeededFuture(
                         request.putHeader("Authorization", HttpRequests.basic(login.user(), login.password())));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.PartitionQueue.Identity;
 import io.smallrye.mutiny.Uni;
 import io.tailrace.client.ClientHealth.Reading;
 import io.vertx.core.Context;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * One member of a group. It takes the partitions that the group assigns, releases those that it revokes, and commits acknowledged
  * records. It runs only on the client's context.
  */
-final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steering.Steered {
+final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerable {
 
     /** Records of one partition, and the ledger that tracks their acknowledgements. */
     record Delivered(RawRecords records, AckLedger ledger) {}
@@ -37,7 +38,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     /** @param topic the id of the partition's topic; a recreated topic has another id and another log */
     private record Owned(Uuid topic, AckLedger ledger) {}
 
-    private static final Logger log = LoggerFactory.getLogger(GroupMember.class);
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.GroupMember");
 
     /**
      * The backoff for partitions that cannot be read yet. It grows by this amount with each attempt, up to {@link
@@ -59,7 +60,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private final Brokers brokers;
     private final ClientOptions options;
     private final Reader reader;
-    private final Membership membership;
+    private final MemberSettings settings;
     private final TopicWatch topics;
     private final GroupCommits commits;
     private final PeriodicCommits periodicCommits;
@@ -91,32 +92,32 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             Brokers brokers,
             ClientOptions options,
             Reader reader,
-            Membership membership) {
+            MemberSettings settings) {
         this.vertx = vertx;
         this.user = user;
         this.bridge = bridge;
         this.brokers = brokers;
         this.options = options;
         this.reader = reader;
-        this.membership = membership;
-        this.topics = new TopicWatch(vertx, brokers, membership);
-        this.commits = new GroupCommits(brokers, membership.group(), membership.start(), topics::isAdded);
+        this.settings = settings;
+        this.topics = new TopicWatch(vertx, brokers, settings);
+        this.commits = new GroupCommits(brokers, settings.group(), settings.start(), topics::isAdded);
         this.protocol = protocol();
         this.periodicCommits = new PeriodicCommits(
-                vertx, membership.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.handle()));
+                vertx, settings.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.handle()));
     }
 
     private GroupProtocol protocol() {
-        if (!membership.partitions().isEmpty()) {
-            return new ManualAssignment(membership.partitions(), this);
+        if (!settings.partitions().isEmpty()) {
+            return new ManualAssignment(settings.partitions(), this);
         }
-        return membership.isClassic()
+        return settings.isClassic()
                 ? classic()
-                : new HeartbeatProtocol(vertx, brokers, membership.group(), membership.instanceId(), this);
+                : new HeartbeatProtocol(vertx, brokers, settings.group(), settings.instanceId(), this);
     }
 
     private GroupProtocol classic() {
-        return new JoinProtocol(vertx, brokers, membership.group(), membership.instanceId(), this);
+        return new JoinProtocol(vertx, brokers, settings.group(), settings.instanceId(), this);
     }
 
     void join() {
@@ -195,7 +196,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             left = Retries.within(vertx, LEAVE_TIMEOUT, leaveSent).recover(failure -> {
                 log.warn(
                         "group {} has not confirmed that this member leaves: {}",
-                        membership.group(),
+                        settings.group(),
                         failure.toString());
                 return Future.succeededFuture();
             });
@@ -206,7 +207,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     /** Sends the leave request. A member that has never found its coordinator does not wait for the response. */
     private Future<Void> sendLeave() {
         Future<Void> leaveSent = protocol.leave();
-        return wasMember || brokers.knowsCoordinator(membership.group()) ? leaveSent : Future.succeededFuture();
+        return wasMember || brokers.knowsCoordinator(settings.group()) ? leaveSent : Future.succeededFuture();
     }
 
     @Override
@@ -214,7 +215,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
         long nowMs = System.currentTimeMillis();
         return owned.entrySet().stream()
                 .map(mine -> new Reading(
-                        Optional.of(membership.group()),
+                        Optional.of(settings.group()),
                         mine.getKey(),
                         mine.getValue().ledger().position(),
                         -1,
@@ -235,7 +236,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
             return false;
         }
         if (failure instanceof UnsupportedVersionException && !wasMember && protocol instanceof HeartbeatProtocol) {
-            log.debug("the coordinator of group {} only knows the classic protocol", membership.group());
+            log.debug("the coordinator of group {} only knows the classic protocol", settings.group());
             protocol = classic();
             protocol.subscribe(topics.names());
             return false;
@@ -244,15 +245,15 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                 && !hasWarnedOfDelay
                 && System.nanoTime() - beginNs > options.deliveryTimeout().toNanos()) {
             hasWarnedOfDelay = true;
-            log.warn("group {} cannot be joined yet: {}", membership.group(), failure.toString());
+            log.warn("group {} cannot be joined yet: {}", settings.group(), failure.toString());
         }
         boolean isTaken = failure instanceof UnreleasedInstanceIdException;
         if (isTaken && !hasWarnedOfOther) {
             hasWarnedOfOther = true;
             log.warn(
                     "group {} has a member {} that has not left; this one joins when that member leaves or times out",
-                    membership.group(),
-                    membership.instanceId());
+                    settings.group(),
+                    settings.instanceId());
         }
         if (isTaken || Retries.isRetriable(failure)) {
             return true;
@@ -277,7 +278,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     @Override
     public void lose(String why) {
         if (!owned.isEmpty()) {
-            log.warn("group {} has given this member's partitions to others: {}", membership.group(), why);
+            log.warn("group {} has given this member's partitions to others: {}", settings.group(), why);
         }
         target = new HashMap<>();
         lostPartitions.putAll(owned);
@@ -330,7 +331,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     private void logDelayedPartitions(Map<TopicPartition, Uuid> assignment, @Nullable Throwable why) {
         Set<TopicPartition> late = new HashSet<>(assignment.keySet());
         late.removeAll(owned.keySet());
-        log.warn("group {}: {} cannot be read yet: {}", membership.group(), late, String.valueOf(why));
+        log.warn("group {}: {} cannot be read yet: {}", settings.group(), late, String.valueOf(why));
     }
 
     /** Revokes the partitions that the assignment lacks. Returns true if there were any. */
@@ -347,7 +348,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
                     if (committed.failed()) {
                         log.warn(
                                 "group {}: {} go to other members without a last commit: {}",
-                                membership.group(),
+                                settings.group(),
                                 leaving.keySet(),
                                 committed.cause().toString());
                     }
@@ -411,7 +412,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
 
     private void notifyListener() {
         Set<TopicPartition> now = partitions();
-        user.runOnContext(there -> membership.listener().accept(now));
+        user.runOnContext(there -> settings.listener().accept(now));
     }
 
     private void drop(Collection<TopicPartition> partitions) {
@@ -436,7 +437,7 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
     public ConsumerGroupMetadata group() {
         GroupProtocol.MemberHandle handle = protocol.handle();
         return new ConsumerGroupMetadata(
-                membership.group(), handle.epoch(), handle.memberId(), Optional.ofNullable(handle.instanceId()));
+                settings.group(), handle.epoch(), handle.memberId(), Optional.ofNullable(handle.instanceId()));
     }
 
     /** Pauses the partition until all its holders have released it. */
@@ -509,18 +510,20 @@ final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerin
      * Commits offsets as part of a transaction. The caller runs on the context of the transaction's client, which may
      * differ from this member's.
      */
-    Future<Void> commitIn(TransactionSession session, Map<TopicPartition, Long> positions, Runnable check) {
+    Future<Void> commitIn(String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Runnable check) {
         Context caller = bridge.caller();
-        return session.addOffsets(membership.group()).compose(writer -> {
-            Promise<Void> done = Promise.promise();
-            bridge.own().runOnContext(here -> Future.succeededFuture()
-                    .compose(any -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
-                        check.run();
-                        return commits.commit(session.transactionalId(), writer, positions, protocol.handle());
-                    }))
-                    .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
-            return done.future();
-        });
+        Promise<Void> done = Promise.promise();
+        bridge.own().runOnContext(here -> Future.succeededFuture()
+                .compose(any -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
+                    check.run();
+                    return commits.commit(transactionalId, writer, positions, protocol.handle());
+                }))
+                .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
+        return done.future();
+    }
+
+    String groupId() {
+        return settings.group();
     }
 
     /** Moves the ledgers past transaction markers and aborted records, so that a group without work has no lag. */

@@ -18,7 +18,7 @@ public final class KafkaRequests {
     private final Connections connections;
 
     public KafkaRequests(Vertx vertx, ClientOptions options) {
-        this.connections = new Connections(vertx, VertxInternals.of(vertx), options);
+        this.connections = new Connections(vertx, VertxInternals.of(vertx), options, options.security().forConnections());
     }
 
     /**

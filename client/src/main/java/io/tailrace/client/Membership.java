@@ -118,39 +118,12 @@ public final class Membership {
         return new Membership(group, topics, pattern, start, instanceId, isClassic, partitions, steering, onChange);
     }
 
-    Consumer<? super Set<TopicPartition>> listener() {
-        return listener;
+    MemberSettings settings() {
+        return new MemberSettings(group, topics, pattern, start, instanceId, isClassic, partitions, listener);
     }
 
     String group() {
         return group;
-    }
-
-    List<String> topics() {
-        return topics;
-    }
-
-    @Nullable
-    Pattern pattern() {
-        return pattern;
-    }
-
-    Start start() {
-        return start;
-    }
-
-    @Nullable
-    String instanceId() {
-        return instanceId;
-    }
-
-    /** Returns the partitions that the application has chosen; empty if the group assigns them. */
-    Set<TopicPartition> partitions() {
-        return partitions;
-    }
-
-    boolean isClassic() {
-        return isClassic;
     }
 
     @Nullable

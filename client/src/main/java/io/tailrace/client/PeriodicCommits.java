@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PeriodicCommits {
 
-    private static final Logger log = LoggerFactory.getLogger(PeriodicCommits.class);
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.RegularCommits");
     private static final long PERIOD_MS = 1_000;
     private static final long STUCK_MS = Duration.ofMinutes(1).toMillis();
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * response is consumed. So it buffers at most one compressed response per broker, and an idle broker delays no other. It runs
  * only on the client's context.
  */
-final class Reader implements Lifecycle.Part, Steering.Steered {
+final class Reader implements Lifecycle.Part, Steerable {
 
     /** The number of bytes to decompress at a time. */
     private static final int PORTION_BYTES = 256 << 10;

@@ -52,7 +52,7 @@ final class SaslLogin {
      */
     Future<Long> run() {
         if (!login.mechanism().equals(PLAIN)
-                && !login.mechanism().equals(ClientSecurity.OAUTHBEARER)
+                && !login.mechanism().equals(ConnectionSecurity.OAUTHBEARER)
                 && !ScramMechanism.isScram(login.mechanism())) {
             return Future.failedFuture(
                     new UnsupportedSaslMechanismException(login.mechanism() + " is not supported by this client"));
@@ -68,7 +68,7 @@ final class SaslLogin {
                     }
                     return switch (login.mechanism()) {
                         case PLAIN -> plain();
-                        case ClientSecurity.OAUTHBEARER -> token.get().compose(this::bearer);
+                        case ConnectionSecurity.OAUTHBEARER -> token.get().compose(this::bearer);
                         default -> scram();
                     };
                 })

@@ -25,24 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Steering {
 
-    /** The operations of a stream. They run on the client's context. */
-    interface Steered {
-
-        Set<TopicPartition> partitions();
-
-        void hold(TopicPartition partition, Object holder);
-
-        void release(TopicPartition partition, Object holder);
-
-        void seek(TopicPartition partition, long offset);
-
-        /** Returns the stream's member id and epoch. */
-        default ConsumerGroupMetadata group() {
-            throw new IllegalStateException("the stream has no group");
-        }
-    }
-
-    private record Open(Bridge bridge, OffsetLookup offsets, Steered stream) {}
+    private record Open(Bridge bridge, OffsetLookup offsets, Steerable stream) {}
 
     private volatile @Nullable Open open;
 
@@ -114,7 +97,7 @@ public final class Steering {
 
     // Called by streams
 
-    void begin(Bridge bridge, OffsetLookup offsets, Steered stream) {
+    void begin(Bridge bridge, OffsetLookup offsets, Steerable stream) {
         if (open != null) {
             throw new IllegalStateException("this Steering already belongs to another open stream");
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -41,6 +42,7 @@ public final class TailraceClient {
     private final Vertx vertx;
     private final VertxInternals internals;
     private final Map<String, Gateway> gateways = new ConcurrentHashMap<>();
+    private final List<FailureLog.Listener> failureListeners = new CopyOnWriteArrayList<>();
     private final Runnable unhook;
 
     private TailraceClient(Vertx vertx, ClientOptions options) {
@@ -48,7 +50,7 @@ public final class TailraceClient {
         this.internals = VertxInternals.of(vertx);
         this.bridge = new Bridge(internals);
         this.options = options;
-        this.brokers = new Brokers(vertx, internals, options);
+        this.brokers = new Brokers(vertx, internals, options, options.security().forConnections());
         this.lifecycle = new Lifecycle(vertx, brokers);
         this.unhook = internals.beforeClose(done -> bridge.own().runOnContext(go -> lifecycle
                 .closeWithVertx()
@@ -63,7 +65,15 @@ public final class TailraceClient {
 
     /** Creates a producer. Each producer has its own batches, sequence numbers and buffer limit. */
     public <K, V> Producer<K, V> producer(Serializer<K> keys, Serializer<V> values) {
-        return new Producer<>(bridge, new Writer(vertx, brokers, options, lifecycle), keys, values, this::transactor);
+        return new Producer<>(bridge, writer(), keys, values, this::transactor);
+    }
+
+    Writer writer() {
+        return writer(new Idempotence(brokers));
+    }
+
+    private Writer writer(IdentitySource identities) {
+        return new Writer(vertx, brokers, options, options.packing().codec(), lifecycle, identities);
     }
 
     private Transactor transactor(@Nullable String id, Duration timeout) {
@@ -74,11 +84,11 @@ public final class TailraceClient {
                 id != null,
                 timeout.plus(BROKER_TIMEOUT_MARGIN));
         return new Transactor(
-                vertx, lifecycle, session, timeout, () -> new Writer(vertx, brokers, options, lifecycle, session));
+                vertx, lifecycle, session, timeout, () -> writer(session));
     }
 
     public <K, V> Consumer<K, V> consumer(Deserializer<K> keys, Deserializer<V> values) {
-        return new Consumer<>(vertx, bridge, brokers, lifecycle, options, new TypedRecords<>(keys, values, null));
+        return new Consumer<>(this, vertx, bridge, brokers, lifecycle, options, new TypedRecords<>(keys, values, null));
     }
 
     /**
@@ -89,7 +99,7 @@ public final class TailraceClient {
      */
     public <K, V> CurrentValues<K, V> currentValues(String urls, Serializer<K> keys, Deserializer<V> values) {
         Gateway gateway = gateways.computeIfAbsent(
-                urls, added -> new Gateway(urls, internals, bridge.own(), brokers, options.security()));
+                urls, added -> new Gateway(urls, internals, bridge.own(), brokers, options.security().forConnections()));
         return new CurrentValues<>(bridge, gateway, keys, values);
     }
 
@@ -117,7 +127,11 @@ public final class TailraceClient {
     }
 
     void watchFailures(FailureLog.Listener listener) {
-        bridge.failureListeners().add(listener);
+        failureListeners.add(listener);
+    }
+
+    FailureLog failureLog(String group) {
+        return new FailureLog(group, failureListeners);
     }
 
     String id() {

@@ -21,12 +21,12 @@ import org.slf4j.LoggerFactory;
  */
 final class TopicWatch {
 
-    private static final Logger log = LoggerFactory.getLogger(TopicWatch.class);
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.TopicWatch");
     private static final long POLL_INTERVAL_MS = 5_000;
 
     private final Vertx vertx;
     private final Brokers brokers;
-    private final Membership membership;
+    private final MemberSettings settings;
 
     /** The partition count of each topic when the member started, where it is known. */
     private final Map<String, Integer> initialPartitions = new HashMap<>();
@@ -36,10 +36,10 @@ final class TopicWatch {
     private long timer = -1;
     private boolean hasEnded;
 
-    TopicWatch(Vertx vertx, Brokers brokers, Membership membership) {
+    TopicWatch(Vertx vertx, Brokers brokers, MemberSettings settings) {
         this.vertx = vertx;
         this.brokers = brokers;
-        this.membership = membership;
+        this.settings = settings;
     }
 
     /**
@@ -47,17 +47,17 @@ final class TopicWatch {
      * @param failure receives errors that prevent the lookup
      */
     void begin(Consumer<Set<String>> wanted, Consumer<Throwable> failure) {
-        if (membership.pattern() != null) {
-            poll(membership.pattern(), wanted, failure);
+        if (settings.pattern() != null) {
+            poll(settings.pattern(), wanted, failure);
             return;
         }
         // This request also creates missing topics if the brokers allow it. Existing topics do not wait for it.
-        membership.topics().forEach(topic -> brokers.topic(topic, true)
+        settings.topics().forEach(topic -> brokers.topic(topic, true)
                 .onSuccess(view -> initialPartitions.putIfAbsent(topic, view.leaders().size()))
                 .onFailure(none -> {
                     if (none instanceof UnknownTopicOrPartitionException) {
                         initialPartitions.putIfAbsent(topic, 0);
-                        log.warn("group {} waits for topic {}, which does not exist", membership.group(), topic);
+                        log.warn("group {} waits for topic {}, which does not exist", settings.group(), topic);
                     } else if (!Retries.isRetriable(none)) {
                         failure.accept(none);
                     }
@@ -89,7 +89,7 @@ final class TopicWatch {
     }
 
     Set<String> names() {
-        return membership.pattern() == null ? new TreeSet<>(membership.topics()) : Set.copyOf(found.keySet());
+        return settings.pattern() == null ? new TreeSet<>(settings.topics()) : Set.copyOf(found.keySet());
     }
 
     /** Returns true if the partition was created after the member started. */

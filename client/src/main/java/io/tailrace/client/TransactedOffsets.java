@@ -62,15 +62,18 @@ final class TransactedOffsets {
         }
         positions.keySet().forEach(source -> source.ledger().isInTransaction(true));
         List<Future<Void>> commits = new ArrayList<>();
-        byMember.forEach(
-                (member, offsets) -> commits.add(member.commitIn(session, offsets, () -> positions.keySet().stream()
-                        .filter(source -> source.ledger().isLost())
-                        .findAny()
-                        .ifPresent(source -> {
-                            throw isGone(source.partition());
-                        }))));
+        byMember.forEach((member, offsets) -> commits.add(session.addOffsets(member.groupId())
+                .compose(writer -> member.commitIn(session.transactionalId(), writer, offsets, this::requireOwned))));
         foreign.forEach(one -> commits.add(session.commitOffsets(one.group(), one.offsets())));
         return Future.all(commits).mapEmpty();
+    }
+
+    private void requireOwned() {
+        for (Source source : positions.keySet()) {
+            if (source.ledger().isLost()) {
+                throw isGone(source.partition());
+            }
+        }
     }
 
     private static CommitFailedException isGone(TopicPartition partition) {

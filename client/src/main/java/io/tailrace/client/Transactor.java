@@ -98,7 +98,7 @@ final class Transactor implements Lifecycle.Part {
         }
     }
 
-    private static final Logger log = LoggerFactory.getLogger(Transactor.class);
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Transactor");
 
     /** How long an abort waits for the coordinator, which otherwise expires the transaction later. */
     private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(5);

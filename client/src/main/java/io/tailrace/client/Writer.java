@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.compress.Compression;
 import io.tailrace.client.Brokers.TopicView;
 import io.tailrace.client.PartitionQueue.Batch;
 import io.vertx.core.Future;
@@ -67,6 +69,7 @@ final class Writer implements Lifecycle.Part {
     private final Vertx vertx;
     private final Brokers brokers;
     private final ClientOptions options;
+    private final Compression codec;
     private final Lifecycle lifecycle;
     private final IdentitySource identities;
     private final BufferPool buffers = new BufferPool();
@@ -91,11 +94,8 @@ final class Writer implements Lifecycle.Part {
     /** The reason why the writer has stopped; null while it runs. */
     private @Nullable Throwable stopped;
 
-    Writer(Vertx vertx, Brokers brokers, ClientOptions options, Lifecycle lifecycle) {
-        this(vertx, brokers, options, lifecycle, new Idempotence(brokers));
-    }
-
-    Writer(Vertx vertx, Brokers brokers, ClientOptions options, Lifecycle lifecycle, IdentitySource identities) {
+    Writer(Vertx vertx, Brokers brokers, ClientOptions options, Compression codec, Lifecycle lifecycle, IdentitySource identities) {
+        this.codec = codec;
         this.vertx = vertx;
         this.brokers = brokers;
         this.options = options;
@@ -296,7 +296,7 @@ final class Writer implements Lifecycle.Part {
             return;
         }
         List<PartitionQueue> mine = ready.stream()
-                .limit(options.packing() == Compression.NONE ? ready.size() : COMPRESSED_PER_TURN)
+                .limit(codec.type() == CompressionType.NONE ? ready.size() : COMPRESSED_PER_TURN)
                 .toList();
         mine.forEach(ready::remove);
         if (!ready.isEmpty()) {
@@ -416,7 +416,7 @@ final class Writer implements Lifecycle.Part {
         try (MemoryRecordsBuilder builder = MemoryRecords.builder(
                 buffer,
                 RecordBatch.CURRENT_MAGIC_VALUE,
-                options.packing().codec(),
+                codec,
                 TimestampType.CREATE_TIME,
                 0L,
                 RecordBatch.NO_TIMESTAMP,

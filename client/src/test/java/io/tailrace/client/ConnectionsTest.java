@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.Connections.Use;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class ConnectionsTest {
+
+    private static final ConnectionSecurity PLAINTEXT = new ConnectionSecurity(null, Optional.empty(), null);
 
     private static final short METADATA_VERSION = 4;
 
@@ -69,7 +72,7 @@ final class ConnectionsTest {
     @Test
     void aThrottledClientWaitsWithItsRequestsAndNoneTimesOut() throws Exception {
         SocketAddress broker = broker();
-        Connections connections = new Connections(vertx, internals, ClientOptions.of("localhost:9092"));
+        Connections connections = new Connections(vertx, internals, ClientOptions.of("localhost:9092"), PLAINTEXT);
         int throttleMs = 1_200;
         Duration timeout = Duration.ofSeconds(1);
         Connection connection = await(onContext(() -> connections.to(broker, Connections.ASK)));
@@ -94,7 +97,7 @@ final class ConnectionsTest {
     @Test
     void anIdleConnectionClosesUnlessARequestIsOpenOrRecordsAreLocked() throws Exception {
         SocketAddress broker = broker();
-        Connections connections = new Connections(vertx, internals, ClientOptions.of("localhost:9092"), 50);
+        Connections connections = new Connections(vertx, internals, ClientOptions.of("localhost:9092"), PLAINTEXT, 50);
         Use locks = new Use("share", true);
         Connection sharing = await(onContext(() -> connections.to(broker, locks)));
         Future<?> fetch = onContext(() -> connections
