@@ -426,6 +426,7 @@
           <configuration>
             <doclint>all,-missing</doclint>
             <quiet>true</quiet>
+            <excludePackageNames>*.internal.*</excludePackageNames>
             <notimestamp>true</notimestamp>
             <!-- Builds without a network -->
             <detectJavaApiLink>false</detectJavaApiLink>

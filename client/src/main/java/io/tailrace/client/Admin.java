@@ -2,6 +2,10 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.admin.GroupRequests;
+import io.tailrace.client.internal.admin.TopicRequests;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.runtime.Bridge;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.records.RawRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.net.Brokers;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.common.record.internal.CompressionType;

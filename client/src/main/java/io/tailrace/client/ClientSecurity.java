@@ -2,13 +2,13 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.net.ConnectionSecurity;
+import io.tailrace.client.internal.net.Encryption;
+import io.tailrace.client.internal.net.IssuedTokens;
+import io.tailrace.client.internal.net.Tokens;
 import io.tailrace.protocol.tls.TlsStores;
-import io.vertx.core.Context;
-import io.vertx.core.Future;
-import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.KeyCertOptions;
-import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.TrustOptions;
 import java.net.URI;
 import java.util.HashMap;

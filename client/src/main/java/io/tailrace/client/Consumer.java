@@ -3,7 +3,24 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
-import io.tailrace.client.RawRecords.Origin;
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.AsyncRecords;
+import io.tailrace.client.internal.consume.Fetcher;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.OffsetLookup;
+import io.tailrace.client.internal.consume.Reader;
+import io.tailrace.client.internal.consume.RecordDecoder;
+import io.tailrace.client.internal.consume.SharingMember;
+import io.tailrace.client.internal.consume.SharingSession;
+import io.tailrace.client.internal.consume.TypedRecords;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.records.RawRecord;
+import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.client.internal.records.RawRecords.Origin;
+import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.FlatteningMulti;
+import io.tailrace.client.internal.runtime.LazyIterators;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -51,7 +68,8 @@ public final class Consumer<K, V> {
     private final ClientOptions options;
     private final RecordDecoder<K, V> records;
 
-    Consumer(TailraceClient client,
+    Consumer(
+            TailraceClient client,
             Vertx vertx,
             Bridge bridge,
             Brokers brokers,
@@ -109,7 +127,8 @@ public final class Consumer<K, V> {
 
     private <L, W> Consumer<L, W> decoding(
             DeserializationExceptionOrigin part, Function<ConsumerRecord<K, V>, Uni<ConsumerRecord<L, W>>> step) {
-        return new Consumer<>(client, vertx, bridge, brokers, lifecycle, options, new AsyncRecords<>(bridge, records, part, step));
+        return new Consumer<>(
+                client, vertx, bridge, brokers, lifecycle, options, new AsyncRecords<>(bridge, records, part, step));
     }
 
     /** Decodes a record of a stream, and waits while the decoder's service is down. The item is null if the record is skipped. */
@@ -248,7 +267,8 @@ public final class Consumer<K, V> {
         return Multi.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
-            GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, membership.settings());
+            GroupMember member =
+                    new GroupMember(vertx, bridge, caller, brokers, options, reader, membership.settings());
             Multi<List<GroupMember.Delivered>> portions = portions(
                             caller,
                             () -> lifecycle.open(member, caller).map(open -> begun(() -> begin(member, membership))),
@@ -411,7 +431,14 @@ public final class Consumer<K, V> {
         return Uni.createFrom().deferred(() -> {
             Context caller = bridge.caller();
             Reader reader = reader(Fetcher.Owner.GROUP);
-            GroupMember member = new GroupMember(vertx, bridge, caller, brokers, options, reader, plan.membership().settings());
+            GroupMember member = new GroupMember(
+                    vertx,
+                    bridge,
+                    caller,
+                    brokers,
+                    options,
+                    reader,
+                    plan.membership().settings());
             RecordWork<K, V> each = new RecordWork<>(
                     bridge,
                     caller,

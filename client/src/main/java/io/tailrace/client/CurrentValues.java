@@ -4,6 +4,8 @@ package io.tailrace.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.net.Gateway;
+import io.tailrace.client.internal.runtime.Bridge;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;

@@ -2,6 +2,8 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.GroupMember;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;

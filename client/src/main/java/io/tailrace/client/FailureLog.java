@@ -2,6 +2,7 @@
 package io.tailrace.client;
 
 import io.tailrace.client.OnFailure.Step;
+import io.tailrace.client.internal.records.RawRecord;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

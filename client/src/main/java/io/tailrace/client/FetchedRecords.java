@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.consume.TypedRecords;
+import io.tailrace.client.internal.records.PackedRecords;
+import io.tailrace.client.internal.records.RawRecords;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

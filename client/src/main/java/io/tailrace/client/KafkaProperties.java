@@ -123,7 +123,8 @@ public final class KafkaProperties {
         String id = text("transactional.id", "");
         return id.isEmpty()
                 ? producer
-                : producer.withTransactions(id, duration("transaction.timeout.ms", Producer.DEFAULT_TRANSACTION_TIMEOUT));
+                : producer.withTransactions(
+                        id, duration("transaction.timeout.ms", Producer.DEFAULT_TRANSACTION_TIMEOUT));
     }
 
     /**

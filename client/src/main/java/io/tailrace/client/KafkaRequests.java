@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.net.Api;
+import io.tailrace.client.internal.net.Connections;
+import io.tailrace.client.internal.runtime.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
@@ -18,7 +21,8 @@ public final class KafkaRequests {
     private final Connections connections;
 
     public KafkaRequests(Vertx vertx, ClientOptions options) {
-        this.connections = new Connections(vertx, VertxInternals.of(vertx), options, options.security().forConnections());
+        this.connections = new Connections(
+                vertx, VertxInternals.of(vertx), options, options.security().forConnections());
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.consume.MemberSettings;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.consume.AsyncRecords;
 import java.time.Duration;
 import java.util.IdentityHashMap;
 import java.util.List;

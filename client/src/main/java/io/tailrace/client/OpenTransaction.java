@@ -2,7 +2,10 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
-import io.tailrace.client.Transactor.Transaction;
+import io.tailrace.client.internal.produce.Outgoing;
+import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.transaction.TransactedOffsets;
+import io.tailrace.client.internal.transaction.Transactor.Transaction;
 import java.util.Map;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -38,7 +41,8 @@ public final class OpenTransaction<K, V> {
     }
 
     /** Returns a view whose writes go directly to the open transaction. */
-    static <K, V> OpenTransaction<K, V> of(Bridge bridge, Transaction txn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+    static <K, V> OpenTransaction<K, V> of(
+            Bridge bridge, Transaction txn, Function<ProducerRecord<K, V>, Outgoing> encoder) {
         Target direct = new Target() {
             @Override
             public Uni<RecordMetadata> write(Outgoing record) {

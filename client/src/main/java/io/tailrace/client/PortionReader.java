@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.records.RawRecord;
+import io.tailrace.client.internal.records.RawRecords;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Promise;
 import java.util.List;

@@ -2,6 +2,8 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.records.RawRecord;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.time.Duration;

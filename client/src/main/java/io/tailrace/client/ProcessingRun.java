@@ -2,12 +2,15 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
-import io.tailrace.client.GroupMember.Delivered;
 import io.tailrace.client.Lanes.Job;
 import io.tailrace.client.OnFailure.Retry;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
-import io.tailrace.client.RawRecords.Origin;
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.consume.GroupMember.Delivered;
+import io.tailrace.client.internal.records.RawRecord;
+import io.tailrace.client.internal.records.RawRecords.Origin;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -3,6 +3,14 @@ package io.tailrace.client;
 
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.produce.Outgoing;
+import io.tailrace.client.internal.produce.SendQueue;
+import io.tailrace.client.internal.produce.StreamWriter;
+import io.tailrace.client.internal.produce.Writer;
+import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.Traces;
+import io.tailrace.client.internal.transaction.TransactedWork;
+import io.tailrace.client.internal.transaction.Transactor;
 import io.vertx.core.Context;
 import java.time.Duration;
 import java.util.function.Function;

@@ -2,7 +2,8 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.subscription.UniEmitter;
-import io.tailrace.client.Transactor.Transaction;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.transaction.Transactor.Transaction;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -29,7 +30,8 @@ final class RunTransaction {
     private boolean isEnding;
     private boolean isAbortPlanned;
 
-    RunTransaction(Transaction txn, UniEmitter<? super Void> outcome, Backlog.Admission admission, TransactionPace pace) {
+    RunTransaction(
+            Transaction txn, UniEmitter<? super Void> outcome, Backlog.Admission admission, TransactionPace pace) {
         this.txn = txn;
         this.outcome = outcome;
         this.admission = admission;

@@ -2,6 +2,8 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.consume.SharingSession;
+import io.tailrace.client.internal.runtime.Bridge;
 import io.vertx.core.Promise;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 

@@ -2,6 +2,9 @@
 package io.tailrace.client;
 
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.consume.OffsetLookup;
+import io.tailrace.client.internal.consume.Steerable;
+import io.tailrace.client.internal.runtime.Bridge;
 import io.vertx.core.Future;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

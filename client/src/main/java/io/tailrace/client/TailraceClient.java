@@ -1,8 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.client;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import io.smallrye.mutiny.Uni;
+import io.tailrace.client.internal.admin.HealthCheck;
+import io.tailrace.client.internal.consume.TypedRecords;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Gateway;
+import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.produce.Idempotence;
+import io.tailrace.client.internal.produce.IdentitySource;
+import io.tailrace.client.internal.produce.Writer;
+import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.VertxInternals;
+import io.tailrace.client.internal.transaction.TransactionSession;
+import io.tailrace.client.internal.transaction.Transactor;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -11,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -83,8 +95,7 @@ public final class TailraceClient {
                 id == null ? options.clientId() + "-" + UUID.randomUUID() : id,
                 id != null,
                 timeout.plus(BROKER_TIMEOUT_MARGIN));
-        return new Transactor(
-                vertx, lifecycle, session, timeout, () -> writer(session));
+        return new Transactor(vertx, lifecycle, session, timeout, () -> writer(session));
     }
 
     public <K, V> Consumer<K, V> consumer(Deserializer<K> keys, Deserializer<V> values) {
@@ -99,7 +110,13 @@ public final class TailraceClient {
      */
     public <K, V> CurrentValues<K, V> currentValues(String urls, Serializer<K> keys, Deserializer<V> values) {
         Gateway gateway = gateways.computeIfAbsent(
-                urls, added -> new Gateway(urls, internals, bridge.own(), brokers, options.security().forConnections()));
+                urls,
+                added -> new Gateway(
+                        urls,
+                        internals,
+                        bridge.own(),
+                        brokers,
+                        options.security().forConnections()));
         return new CurrentValues<>(bridge, gateway, keys, values);
     }
 

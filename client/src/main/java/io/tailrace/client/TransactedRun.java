@@ -7,7 +7,11 @@ import io.tailrace.client.Backlog.Task;
 import io.tailrace.client.OnFailure.Retry;
 import io.tailrace.client.OnFailure.Step;
 import io.tailrace.client.Processing.Plan;
-import io.tailrace.client.Transactor.Transaction;
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.GroupMember;
+import io.tailrace.client.internal.records.RawRecord;
+import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.client.internal.transaction.Transactor.Transaction;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -415,7 +419,8 @@ final class TransactedRun<L, W> {
 
     private void beginTransaction() {
         records.run(
-                producer.<Void>inTransactionWith(txn -> Uni.createFrom().emitter(outcome -> begun(txn, outcome))), this::ended);
+                producer.<Void>inTransactionWith(txn -> Uni.createFrom().emitter(outcome -> begun(txn, outcome))),
+                this::ended);
     }
 
     private void begun(Transaction txn, UniEmitter<? super Void> outcome) {

@@ -3,8 +3,14 @@ package io.tailrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.client.FetchBuffer.Part;
 import io.tailrace.client.Lanes.Job;
+import io.tailrace.client.internal.consume.AckLedger;
+import io.tailrace.client.internal.consume.FetchBuffer;
+import io.tailrace.client.internal.consume.FetchBuffer.Part;
+import io.tailrace.client.internal.consume.PartitionCursor;
+import io.tailrace.client.internal.records.PackedRecords;
+import io.tailrace.client.internal.records.RawRecord;
+import io.tailrace.client.internal.records.RawRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

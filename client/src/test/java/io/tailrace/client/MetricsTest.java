@@ -4,6 +4,7 @@ package io.tailrace.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.client.internal.runtime.VertxInternals;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.micrometer.MicrometerMetricsFactory;

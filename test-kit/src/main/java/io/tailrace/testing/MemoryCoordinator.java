@@ -95,7 +95,9 @@ final class MemoryCoordinator<Q, A, F> {
             answer(refuse.ticket(), refuse.error());
         } else if (effect instanceof CoordinatorEffect.WakeAt<A> wake) {
             wakeAtMs = wake.atMs();
-        } else if (!(effect instanceof CoordinatorEffect.TooLarge<A>)) { // the machine also refuses that request, which reports the error
+        } else if (!(effect
+                instanceof
+                CoordinatorEffect.TooLarge<A>)) { // the machine also refuses that request, which reports the error
             throw new IllegalStateException("the in-memory broker does not handle " + effect);
         }
     }

@@ -78,7 +78,10 @@ final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
             throw new IllegalArgumentException(
                     "receiveExactlyOnce takes what KafkaSender.transactionManager() returns, not " + transactions);
         }
-        Mono<Void> leftOpen = mine.begin().then(mine.commit()); // aborts a transaction that a previous instance left open, whose offsets would block the group
+        Mono<Void> leftOpen = mine.begin()
+                .then(mine
+                        .commit()); // aborts a transaction that a previous instance left open, whose offsets would
+                                    // block the group
         return leftOpen.thenMany(scheduled(deliveries(), prefetch))
                 .bufferTimeout(options.maxBatchSize(), LINGER, true)
                 .concatMap(

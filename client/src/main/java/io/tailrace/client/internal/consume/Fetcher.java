@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.consume;
+
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.Start;
+import io.tailrace.client.internal.consume.FetchBuffer.Part;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Connections.Use;
+import io.tailrace.client.internal.records.PackedRecords;
+import io.tailrace.client.internal.runtime.Retries;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches a stream's partitions from their leaders. It follows new leaders, waits for unreachable brokers, and continues after
+ * records that retention has deleted. It runs only on the client's context.
+ */
+public final class Fetcher {
+
+    /** The source of the partitions. */
+    public enum Owner {
+        /** The application chose them, so a missing one is an error. */
+        USER,
+        /** A group assigns and revokes them, so the fetcher waits for missing ones and resets invalid offsets. */
+        GROUP
+    }
+
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Fetcher");
+    private static final int FETCH_VERSION = 12;
+    private static final int WAIT_MS = 500;
+    private static final int PARTITION_BYTES = 1 << 20;
+    private static final long PAUSE_MS = 50;
+    private static final long LONG_PAUSE_MS = 500;
+    private static final long MISSING_PARTITION_TIMEOUT_MS =
+            Duration.ofSeconds(10).toMillis();
+
+    private final Vertx vertx;
+    private final Brokers brokers;
+    private final OffsetLookup offsets;
+    private final ClientOptions options;
+    private final Owner owner;
+    private final Map<TopicPartition, PartitionCursor> cursors;
+    private final FetchBuffer arrived;
+    private final Runnable arrival;
+    private final Consumer<Throwable> failure;
+    private final Use fetches = new Use("fetch");
+
+    /** The nodes with a fetch in flight. */
+    private final Set<Integer> asked = new HashSet<>();
+
+    /** The topics with a metadata request in flight. */
+    private final Set<String> metadataInFlight = new HashSet<>();
+
+    private @Nullable String followedTopic;
+    private int partitionsSeen;
+    private boolean scheduled;
+    private boolean ended;
+
+    /**
+     * @param cursors the stream's partitions. The fetcher moves a partition to the end when it returns records, for
+     *     fairness
+     * @param arrived receives the fetched records
+     * @param arrival called when records have arrived, or a partition has reached its end offset
+     * @param failure called with a permanent error
+     */
+    Fetcher(
+            Vertx vertx,
+            Brokers brokers,
+            ClientOptions options,
+            Owner owner,
+            Map<TopicPartition, PartitionCursor> cursors,
+            FetchBuffer arrived,
+            Runnable arrival,
+            Consumer<Throwable> failure) {
+        this.vertx = vertx;
+        this.brokers = brokers;
+        this.offsets = new OffsetLookup(brokers);
+        this.options = options;
+        this.owner = owner;
+        this.cursors = cursors;
+        this.arrived = arrived;
+        this.arrival = arrival;
+        this.failure = failure;
+    }
+
+    /**
+     * Also reads partitions that are added to the topic later. They start at offset 0, because all their records are
+     * newer than the stream.
+     */
+    void follow(String topic, int partitions) {
+        followedTopic = topic;
+        partitionsSeen = partitions;
+    }
+
+    void end() {
+        ended = true;
+        brokers.release(fetches);
+    }
+
+    /** Fetches from each leader that has no fetch in flight and no unconsumed records. */
+    void fetch() {
+        if (ended) {
+            return;
+        }
+        grow();
+        Map<Integer, List<PartitionCursor>> byLeader = new HashMap<>();
+        for (PartitionCursor cursor : List.copyOf(cursors.values())) {
+            if (cursor.isBusy || cursor.isPaused) {
+                continue;
+            }
+            Integer leader = brokers.leader(cursor.partition);
+            if (leader == null) {
+                findLeader(cursor);
+            } else if (leader < 0) {
+                brokers.forget(cursor.partition.topic());
+                fetchIn(PAUSE_MS);
+            } else if (!asked.contains(leader) && !arrived.isFrom(leader)) {
+                byLeader.computeIfAbsent(leader, first -> new ArrayList<>()).add(cursor);
+            }
+        }
+        byLeader.forEach(this::fetch);
+    }
+
+    private void grow() {
+        if (followedTopic != null) {
+            for (int now = brokers.partitions(followedTopic); partitionsSeen < now; partitionsSeen++) {
+                TopicPartition added = new TopicPartition(followedTopic, partitionsSeen);
+                cursors.put(added, new PartitionCursor(added, 0, Long.MAX_VALUE));
+            }
+        }
+    }
+
+    private void fetchIn(long ms) {
+        if (!scheduled) {
+            scheduled = true;
+            vertx.setTimer(ms, again -> {
+                scheduled = false;
+                fetch();
+            });
+        }
+    }
+
+    private void findLeader(PartitionCursor cursor) {
+        String topic = cursor.partition.topic();
+        if (!metadataInFlight.add(topic)) {
+            return;
+        }
+        brokers.topic(topic, false).onComplete(asked -> {
+            metadataInFlight.remove(topic);
+            if (asked.failed()) {
+                if (isPermanent(asked.cause())) {
+                    failure.accept(asked.cause());
+                } else {
+                    fetchIn(LONG_PAUSE_MS);
+                }
+            } else if (cursor.partition.partition() < asked.result().leaders().size()) {
+                cursor.missingSinceMs = 0;
+                fetchIn(PAUSE_MS);
+            } else {
+                handleMissing(cursor, asked.result().leaders().size());
+            }
+        });
+    }
+
+    /** Handles a partition that the metadata lacks. It may be new, so the stream fails only after a timeout. */
+    private void handleMissing(PartitionCursor cursor, int partitions) {
+        long nowMs = System.currentTimeMillis();
+        if (cursor.missingSinceMs == 0) {
+            cursor.missingSinceMs = nowMs;
+        }
+        if (owner == Owner.USER && nowMs > cursor.missingSinceMs + MISSING_PARTITION_TIMEOUT_MS) {
+            failure.accept(new UnknownTopicOrPartitionException("%s has partitions 0 to %d, not %d"
+                    .formatted(cursor.partition.topic(), partitions - 1, cursor.partition.partition())));
+        } else {
+            fetchIn(LONG_PAUSE_MS);
+        }
+    }
+
+    private boolean isPermanent(Throwable cause) {
+        return !Retries.isRetriable(cause) || owner == Owner.USER && cause instanceof UnknownTopicOrPartitionException;
+    }
+
+    private void fetch(int leader, List<PartitionCursor> fetched) {
+        asked.add(leader);
+        fetched.forEach(cursor -> cursor.isBusy = true);
+        brokers.node(leader, fetches)
+                .compose(connection -> connection.<FetchResponseData>ask(request(fetched), FETCH_VERSION))
+                .map(response -> read(response, fetched))
+                .onComplete(done -> {
+                    asked.remove(leader);
+                    if (ended) {
+                        return;
+                    }
+                    if (done.succeeded()) {
+                        if (!done.result().isEmpty()) {
+                            arrived.add(leader, done.result());
+                            arrival.run();
+                        }
+                        fetch();
+                    } else if (Retries.isRetriable(done.cause())) {
+                        fetched.forEach(cursor -> {
+                            cursor.isBusy = false;
+                            brokers.forget(cursor.partition.topic());
+                        });
+                        fetchIn(PAUSE_MS);
+                    } else {
+                        failure.accept(done.cause());
+                    }
+                });
+    }
+
+    private FetchRequestData request(List<PartitionCursor> fetched) {
+        Map<String, FetchTopic> topics = new LinkedHashMap<>();
+        fetched.forEach(
+                cursor -> topics.computeIfAbsent(cursor.partition.topic(), name -> new FetchTopic().setTopic(name))
+                        .partitions()
+                        .add(new FetchPartition()
+                                .setPartition(cursor.partition.partition())
+                                .setFetchOffset(cursor.offset)
+                                .setPartitionMaxBytes(PARTITION_BYTES)));
+        return new FetchRequestData()
+                .setMaxWaitMs(WAIT_MS)
+                .setMinBytes(1)
+                .setMaxBytes(options.maxFetchBytes())
+                .setIsolationLevel(OffsetLookup.READ_COMMITTED)
+                .setTopics(List.copyOf(topics.values()));
+    }
+
+    private Deque<Part> read(FetchResponseData response, List<PartitionCursor> fetched) {
+        if (response.errorCode() != Errors.NONE.code()) {
+            throw Errors.forCode(response.errorCode()).exception();
+        }
+        Map<TopicPartition, PartitionCursor> waiting = new HashMap<>();
+        fetched.forEach(cursor -> waiting.put(cursor.partition, cursor));
+        Deque<Part> parts = new ArrayDeque<>();
+        for (FetchableTopicResponse topic : response.responses()) {
+            for (PartitionData data : topic.partitions()) {
+                PartitionCursor cursor = waiting.remove(new TopicPartition(topic.topic(), data.partitionIndex()));
+                if (cursor != null && !cursor.isOver) {
+                    read(cursor, data, parts);
+                }
+            }
+        }
+        waiting.values().forEach(cursor -> cursor.isBusy = false);
+        return parts;
+    }
+
+    private void read(PartitionCursor cursor, PartitionData data, Deque<Part> parts) {
+        cursor.isBusy = false;
+        Errors error = Errors.forCode(data.errorCode());
+        if (error == Errors.OFFSET_OUT_OF_RANGE) {
+            reposition(cursor);
+        } else if (error == Errors.CORRUPT_MESSAGE) {
+            failure.accept(error.exception("%s cannot be read at offset %d: the broker reports a corrupt batch there"
+                    .formatted(cursor.partition, cursor.offset)));
+        } else if (error != Errors.NONE) {
+            if (!Retries.isRetriable(error.exception())) {
+                throw error.exception();
+            }
+            brokers.forget(cursor.partition.topic());
+        } else if (data.records() instanceof MemoryRecords bytes && bytes.sizeInBytes() > 0) {
+            cursor.isBusy = true;
+            cursors.remove(cursor.partition);
+            cursors.put(cursor.partition, cursor);
+            parts.add(new Part(
+                    cursor,
+                    new PackedRecords(
+                            cursor.partition,
+                            cursor.offset,
+                            cursor.endOffset,
+                            bytes,
+                            data.abortedTransactions() == null ? List.of() : data.abortedTransactions())));
+        }
+    }
+
+    /**
+     * Handles OFFSET_OUT_OF_RANGE. Records that retention has deleted are skipped. An offset beyond the end is the
+     * application's mistake, or the log was truncated.
+     */
+    private void reposition(PartitionCursor cursor) {
+        cursor.isBusy = true;
+        offsets.find(cursor.partition, Start.earliest())
+                .compose(first -> cursor.offset < first
+                        ? Future.succeededFuture(first)
+                        : offsets.find(cursor.partition, Start.latest()).map(end -> beyond(cursor, first, end)))
+                .onComplete(found -> {
+                    cursor.isBusy = false;
+                    if (found.succeeded()) {
+                        cursor.moveTo(found.result());
+                        arrival.run();
+                        fetchIn(PAUSE_MS);
+                    } else if (isPermanent(found.cause())) {
+                        failure.accept(found.cause());
+                    } else {
+                        fetchIn(LONG_PAUSE_MS);
+                    }
+                });
+    }
+
+    private long beyond(PartitionCursor cursor, long first, long end) {
+        if (cursor.offset <= end) {
+            return cursor.offset;
+        }
+        String what = "%s ends at offset %d, before %d".formatted(cursor.partition, end, cursor.offset);
+        if (owner == Owner.USER) {
+            throw new OffsetOutOfRangeException(what);
+        }
+        log.warn("{}, the group's position; restarting at the earliest offset, {}", what, first);
+        return first;
+    }
+}

@@ -1,0 +1,348 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.consume;
+
+import io.tailrace.client.Start;
+import io.tailrace.client.internal.consume.GroupProtocol.MemberHandle;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Connection;
+import io.tailrace.client.internal.produce.PartitionQueue.Identity;
+import io.tailrace.client.internal.runtime.Retries;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnstableOffsetCommitException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Fetches and commits the offsets of a group. It runs only on the client's context. */
+public final class GroupCommits {
+
+    private static final int OFFSET_COMMIT_VERSION = 9;
+    private static final int OFFSET_FETCH_VERSION = 9;
+    private static final int OFFSET_FETCH_OF_ONE_VERSION = 7;
+    private static final int TXN_OFFSET_COMMIT_VERSION = 3;
+
+    /** The member's epoch changed while the request was in flight. A retry uses the new epoch. */
+    private static final class EpochChangedException extends RetriableException {
+        private static final long serialVersionUID = 1L;
+
+        EpochChangedException(Errors error) {
+            super(error.message());
+        }
+    }
+
+    private final Brokers brokers;
+    private final OffsetLookup offsets;
+    private final String group;
+    private final Start start;
+    private final Predicate<TopicPartition> isAdded;
+
+    /** The offset at which a member starts a partition. */
+    record Position(long offset, boolean isCommitted) {}
+
+    /** @param late the partitions that cannot start yet, each with the cause */
+    record StartOffsets(Map<TopicPartition, Position> positions, Map<TopicPartition, Throwable> late) {}
+
+    /**
+     * @param start the start of partitions without a committed offset
+     * @param isAdded tests whether a partition was created after the member started
+     */
+    public GroupCommits(Brokers brokers, String group, Start start, Predicate<TopicPartition> isAdded) {
+        this.brokers = brokers;
+        this.offsets = new OffsetLookup(brokers);
+        this.group = group;
+        this.start = start;
+        this.isAdded = isAdded;
+    }
+
+    /**
+     * Returns the start of each partition: its committed offset, or else the configured start. An open transaction or a
+     * missing leader delays only its own partition.
+     */
+    Future<StartOffsets> startOffsets(Collection<TopicPartition> partitions, MemberHandle handle) {
+        Map<TopicPartition, Throwable> late = new HashMap<>();
+        return committed(partitions, handle, late::put).compose(committed -> {
+            Map<TopicPartition, Position> positions = new HashMap<>();
+            committed.forEach((partition, offset) -> positions.put(partition, new Position(offset, true)));
+            List<TopicPartition> others = partitions.stream()
+                    .filter(partition -> !committed.containsKey(partition) && !late.containsKey(partition))
+                    .toList();
+            return offsets.settled(others, start)
+                    .compose(settled -> Future.all(others.stream()
+                            .map(partition -> offsets.findNow(
+                                            partition, isAdded.test(partition) ? Start.earliest() : settled)
+                                    .onSuccess(offset -> positions.put(partition, new Position(offset, false)))
+                                    .<Void>mapEmpty()
+                                    .recover(failure -> {
+                                        late.put(partition, failure);
+                                        return Retries.isRetriable(failure)
+                                                ? Future.succeededFuture()
+                                                : Future.failedFuture(failure);
+                                    }))
+                            .toList()))
+                    .map(all -> new StartOffsets(positions, late));
+        });
+    }
+
+    /** Fetches the committed offsets of these partitions, or of all partitions if the collection is empty. */
+    public Future<Map<TopicPartition, Long>> committed(Collection<TopicPartition> partitions) {
+        return committed(partitions, null, (partition, failure) -> {});
+    }
+
+    /**
+     * @param handle the calling member, which must wait for offsets in open transactions. Null returns the last committed
+     *     offsets instead
+     * @param held receives the partitions whose offsets are in an open transaction
+     */
+    private Future<Map<TopicPartition, Long>> committed(
+            Collection<TopicPartition> partitions,
+            @Nullable MemberHandle handle,
+            BiConsumer<TopicPartition, Throwable> held) {
+        Map<String, List<Integer>> byTopic = new HashMap<>();
+        partitions.forEach(partition -> byTopic.computeIfAbsent(partition.topic(), first -> new ArrayList<>())
+                .add(partition.partition()));
+        OffsetFetchRequestGroup asked = new OffsetFetchRequestGroup()
+                .setGroupId(group)
+                .setTopics(
+                        partitions.isEmpty()
+                                ? null
+                                : byTopic.entrySet().stream()
+                                        .map(topic -> new OffsetFetchRequestTopics()
+                                                .setName(topic.getKey())
+                                                .setPartitionIndexes(topic.getValue()))
+                                        .toList());
+        if (handle != null && handle.isChecked()) {
+            asked.setMemberId(handle.memberId()).setMemberEpoch(handle.epoch());
+        }
+        return brokers.coordinator(group).compose(connection -> connection
+                .<OffsetFetchResponseData>ask(
+                        new OffsetFetchRequestData().setGroups(List.of(asked)).setRequireStable(handle != null),
+                        OFFSET_FETCH_VERSION)
+                .map(response -> committed(response.groups().get(0), asked.memberEpoch(), held))
+                .recover(failure -> failure instanceof UnsupportedVersionException
+                        ? committedOfOne(connection, byTopic, handle != null, held)
+                        : Future.failedFuture(failure)));
+    }
+
+    private Map<TopicPartition, Long> committed(
+            OffsetFetchResponseGroup found, int memberEpoch, BiConsumer<TopicPartition, Throwable> held) {
+        check(GroupProtocol.memberError(Errors.forCode(found.errorCode()), memberEpoch)
+                .code());
+        Map<TopicPartition, Long> committed = new HashMap<>();
+        for (OffsetFetchResponseTopics topic : found.topics()) {
+            for (OffsetFetchResponsePartitions partition : topic.partitions()) {
+                note(
+                        new TopicPartition(topic.name(), partition.partitionIndex()),
+                        partition.committedOffset(),
+                        partition.errorCode(),
+                        committed,
+                        held);
+            }
+        }
+        return committed;
+    }
+
+    /** Uses the old version of OffsetFetch, with a single group, for brokers such as Kafka before 3.0. */
+    private Future<Map<TopicPartition, Long>> committedOfOne(
+            Connection connection,
+            Map<String, List<Integer>> partitions,
+            boolean isMember,
+            BiConsumer<TopicPartition, Throwable> held) {
+        OffsetFetchRequestData request = new OffsetFetchRequestData()
+                .setGroupId(group)
+                .setRequireStable(isMember)
+                .setTopics(null);
+        if (!partitions.isEmpty()) {
+            request.setTopics(partitions.entrySet().stream()
+                    .map(topic -> new OffsetFetchRequestTopic()
+                            .setName(topic.getKey())
+                            .setPartitionIndexes(topic.getValue()))
+                    .toList());
+        }
+        return connection
+                .<OffsetFetchResponseData>ask(request, OFFSET_FETCH_OF_ONE_VERSION)
+                .map(response -> {
+                    check(response.errorCode());
+                    Map<TopicPartition, Long> committed = new HashMap<>();
+                    response.topics().forEach(topic -> topic.partitions()
+                            .forEach(partition -> note(
+                                    new TopicPartition(topic.name(), partition.partitionIndex()),
+                                    partition.committedOffset(),
+                                    partition.errorCode(),
+                                    committed,
+                                    held)));
+                    return committed;
+                });
+    }
+
+    private void note(
+            TopicPartition partition,
+            long offset,
+            short error,
+            Map<TopicPartition, Long> committed,
+            BiConsumer<TopicPartition, Throwable> held) {
+        if (error == Errors.UNSTABLE_OFFSET_COMMIT.code()) {
+            held.accept(partition, new UnstableOffsetCommitException("an open transaction holds its offset"));
+            return;
+        }
+        check(error);
+        if (offset >= 0) {
+            committed.put(partition, offset);
+        }
+    }
+
+    /**
+     * Commits the positions of the ledgers. Fails if the coordinator rejects any partition; the next commit includes
+     * that partition again.
+     */
+    Future<Void> commit(Map<TopicPartition, AckLedger> ledgers, MemberHandle handle) {
+        Map<TopicPartition, Long> positions = new HashMap<>();
+        ledgers.forEach((partition, ledger) -> {
+            if (ledger.isDirty()) {
+                positions.put(partition, ledger.position());
+            }
+        });
+        if (positions.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        Map<TopicPartition, AckLedger> mine = Map.copyOf(ledgers);
+        return brokers.coordinator(group)
+                .compose(connection -> connection.<OffsetCommitResponseData>ask(
+                        new OffsetCommitRequestData()
+                                .setGroupId(group)
+                                .setMemberId(handle.memberId())
+                                .setGroupInstanceId(handle.instanceId())
+                                .setGenerationIdOrMemberEpoch(handle.epoch())
+                                .setTopics(topics(positions)),
+                        OFFSET_COMMIT_VERSION))
+                .map(response -> {
+                    short refusal = Errors.NONE.code();
+                    for (var topic : response.topics()) {
+                        for (var partition : topic.partitions()) {
+                            TopicPartition key = new TopicPartition(topic.name(), partition.partitionIndex());
+                            AckLedger ledger = mine.get(key);
+                            if (partition.errorCode() != Errors.NONE.code()) {
+                                refusal = partition.errorCode();
+                            } else if (ledger != null) {
+                                ledger.committed(positions.getOrDefault(key, 0L));
+                            }
+                        }
+                    }
+                    check(refusal, handle);
+                    return null;
+                });
+    }
+
+    private static List<OffsetCommitRequestTopic> topics(Map<TopicPartition, Long> positions) {
+        Map<String, OffsetCommitRequestTopic> byTopic = new HashMap<>();
+        positions.forEach((partition, position) -> byTopic.computeIfAbsent(
+                        partition.topic(), name -> new OffsetCommitRequestTopic().setName(name))
+                .partitions()
+                .add(new OffsetCommitRequestPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setCommittedOffset(position)
+                        .setCommittedMetadata("")));
+        return List.copyOf(byTopic.values());
+    }
+
+    /** Sets the offsets of a group that has no members. */
+    public Future<Void> reset(Map<TopicPartition, Long> positions) {
+        return brokers.coordinator(group)
+                .compose(connection -> connection.<OffsetCommitResponseData>ask(
+                        new OffsetCommitRequestData().setGroupId(group).setTopics(topics(positions)),
+                        OFFSET_COMMIT_VERSION))
+                .map(response -> {
+                    response.topics().forEach(topic -> topic.partitions().forEach(partition -> {
+                        if (partition.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()) {
+                            throw new GroupNotEmptyException(
+                                    "group " + group + " has members; stop them before you reset its offsets");
+                        }
+                        check(partition.errorCode());
+                    }));
+                    return null;
+                });
+    }
+
+    /** Commits offsets as part of a transaction. */
+    public Future<Void> commit(
+            String transactionalId, Identity writer, Map<TopicPartition, Long> positions, MemberHandle handle) {
+        Map<String, TxnOffsetCommitRequestTopic> byTopic = new HashMap<>();
+        positions.forEach((partition, position) -> byTopic.computeIfAbsent(
+                        partition.topic(), name -> new TxnOffsetCommitRequestTopic().setName(name))
+                .partitions()
+                .add(new TxnOffsetCommitRequestPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setCommittedOffset(position)
+                        .setCommittedMetadata("")));
+        return brokers.coordinator(group)
+                .compose(connection -> connection.<TxnOffsetCommitResponseData>ask(
+                        new TxnOffsetCommitRequestData()
+                                .setTransactionalId(transactionalId)
+                                .setProducerId(writer.producerId())
+                                .setProducerEpoch(writer.epoch())
+                                .setGroupId(group)
+                                .setMemberId(handle.memberId())
+                                .setGroupInstanceId(handle.instanceId())
+                                .setGenerationIdOrMemberEpoch(handle.epoch())
+                                .setTopics(List.copyOf(byTopic.values())),
+                        TXN_OFFSET_COMMIT_VERSION))
+                .map(response -> {
+                    response.topics().forEach(topic -> topic.partitions()
+                            .forEach(partition -> check(partition.errorCode(), handle)));
+                    return null;
+                });
+    }
+
+    private void check(short code, MemberHandle handle) throws KafkaException {
+        if (handle.equals(MemberHandle.NONE) && code == Errors.UNKNOWN_MEMBER_ID.code()) {
+            throw new CommitFailedException("group " + group
+                    + " has members, and accepts only their offsets; use another group for partitions that the"
+                    + " program chooses");
+        }
+        check(GroupProtocol.memberError(Errors.forCode(code), handle.epoch()).code());
+    }
+
+    private void check(short code) throws KafkaException {
+        Errors error = Errors.forCode(code);
+        switch (error) {
+            case NONE -> {}
+            case STALE_MEMBER_EPOCH,
+                    FENCED_MEMBER_EPOCH,
+                    ILLEGAL_GENERATION,
+                    UNKNOWN_MEMBER_ID,
+                    REBALANCE_IN_PROGRESS -> throw new EpochChangedException(error);
+            case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE -> {
+                brokers.forgetCoordinator(group);
+                throw error.exception();
+            }
+            default -> throw error.exception();
+        }
+    }
+}

@@ -1,0 +1,552 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.consume;
+
+import io.smallrye.mutiny.Uni;
+import io.tailrace.client.ClientHealth.Reading;
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.produce.PartitionQueue.Identity;
+import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.client.internal.runtime.Bridge;
+import io.tailrace.client.internal.runtime.Retries;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One member of a group. It takes the partitions that the group assigns, releases those that it revokes, and commits acknowledged
+ * records. It runs only on the client's context.
+ */
+public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, Steerable {
+
+    /** Records of one partition, and the ledger that tracks their acknowledgements. */
+    public record Delivered(RawRecords records, AckLedger ledger) {}
+
+    /** @param topic the id of the partition's topic; a recreated topic has another id and another log */
+    private record Owned(Uuid topic, AckLedger ledger) {}
+
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.GroupMember");
+
+    /**
+     * The backoff for partitions that cannot be read yet. It grows by this amount with each attempt, up to {@link
+     * #MANY} times.
+     */
+    private static final long PAUSE_MS = 100;
+
+    private static final int MAX_BACKOFF_STEPS = 10;
+
+    /** How long a revoked partition waits for the records that the application is processing. */
+    private static final Duration REVOKE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration FINAL_COMMIT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Vertx vertx;
+    private final Bridge bridge;
+    private final Context user;
+    private final Brokers brokers;
+    private final ClientOptions options;
+    private final Reader reader;
+    private final MemberSettings settings;
+    private final TopicWatch topics;
+    private final GroupCommits commits;
+    private final PeriodicCommits periodicCommits;
+    private final Map<TopicPartition, Owned> owned = new HashMap<>();
+
+    /** The partitions that this member owned when the group removed it. After a long outage their offsets may have expired. */
+    private final Map<TopicPartition, Owned> lostPartitions = new HashMap<>();
+
+    /** The holders that have paused each partition. */
+    private final Map<TopicPartition, Set<Object>> holders = new HashMap<>();
+
+    private GroupProtocol protocol;
+    private Map<TopicPartition, Uuid> target = Map.of();
+    private long beginNs;
+    private boolean wasMember;
+    private boolean hasWarnedOfOther;
+    private boolean hasWarnedOfDelay;
+    private boolean isReconciling;
+    private long reconcileTimer = -1;
+    private int attempts;
+    private boolean isEnding;
+    private @Nullable Future<Void> left;
+
+    /** @param user the context on which the application's listener runs */
+    public GroupMember(
+            Vertx vertx,
+            Bridge bridge,
+            Context user,
+            Brokers brokers,
+            ClientOptions options,
+            Reader reader,
+            MemberSettings settings) {
+        this.vertx = vertx;
+        this.user = user;
+        this.bridge = bridge;
+        this.brokers = brokers;
+        this.options = options;
+        this.reader = reader;
+        this.settings = settings;
+        this.topics = new TopicWatch(vertx, brokers, settings);
+        this.commits = new GroupCommits(brokers, settings.group(), settings.start(), topics::isAdded);
+        this.protocol = protocol();
+        this.periodicCommits = new PeriodicCommits(
+                vertx, settings.group(), this::advancedLedgers, ledgers -> commits.commit(ledgers, protocol.handle()));
+    }
+
+    private GroupProtocol protocol() {
+        if (!settings.partitions().isEmpty()) {
+            return new ManualAssignment(settings.partitions(), this);
+        }
+        return settings.isClassic()
+                ? classic()
+                : new HeartbeatProtocol(vertx, brokers, settings.group(), settings.instanceId(), this);
+    }
+
+    private GroupProtocol classic() {
+        return new JoinProtocol(vertx, brokers, settings.group(), settings.instanceId(), this);
+    }
+
+    public void join() {
+        beginNs = System.nanoTime();
+        periodicCommits.begin();
+        topics.begin(now -> protocol.subscribe(now), failure -> {
+            if (!shouldRetry(failure)) {
+                topics.end();
+            }
+        });
+    }
+
+    public Future<List<Delivered>> next() {
+        return reader.next().compose(portion -> {
+            List<Delivered> deliveries = new ArrayList<>(portion.size());
+            for (RawRecords records : portion) {
+                Owned owner = owned.get(records.origin().partition());
+                if (owner != null) {
+                    owner.ledger().delivered(records.all());
+                    deliveries.add(new Delivered(records, owner.ledger()));
+                }
+            }
+            // Skips a portion that has only records of revoked partitions.
+            return deliveries.isEmpty() && !portion.isEmpty() ? next() : Future.succeededFuture(deliveries);
+        });
+    }
+
+    // Leaving
+
+    /** Waits for the records that the application is processing, and then leaves the group. */
+    @Override
+    public Future<Void> finish() {
+        isEnding = true;
+        reader.remove(owned.keySet());
+        return drain(owned).eventually(this::leave).eventually(reader::finish);
+    }
+
+    /** Like {@link #finish}, but waits at most as long as for a revoked partition. */
+    public Future<Void> end() {
+        return left != null
+                ? left
+                : Retries.within(vertx, REVOKE_TIMEOUT, finish()).transform(late -> leave());
+    }
+
+    @Override
+    public Future<Void> stop(Throwable cause) {
+        return leaveNow().transform(any -> reader.stop(cause));
+    }
+
+    @Override
+    public Future<Void> stopWithVertx(Throwable cause) {
+        return leaveNow().transform(any -> reader.stopWithVertx(cause));
+    }
+
+    /**
+     * Leaves without waiting for the response to the final commit. Brokers handle the requests of a connection in
+     * order, so the commit comes first.
+     */
+    private Future<?> leaveNow() {
+        Future<Void> leaving = leave();
+        Future<Void> leaveSent = leaving.isComplete() ? leaving : protocol.leave();
+        return Future.join(leaving, leaveSent);
+    }
+
+    /** Commits acknowledged records and leaves the group. */
+    public Future<Void> leave() {
+        if (left == null) {
+            isEnding = true;
+            topics.end();
+            periodicCommits.end();
+            reader.remove(owned.keySet());
+            Future<Void> leaveSent = finalCommit(owned)
+                    .eventually(this::sendLeave)
+                    .eventually(() -> {
+                        drop(owned.keySet());
+                        return Future.succeededFuture();
+                    });
+            left = Retries.within(vertx, LEAVE_TIMEOUT, leaveSent).recover(failure -> {
+                log.warn(
+                        "group {} has not confirmed that this member leaves: {}", settings.group(), failure.toString());
+                return Future.succeededFuture();
+            });
+        }
+        return left;
+    }
+
+    /** Sends the leave request. A member that has never found its coordinator does not wait for the response. */
+    private Future<Void> sendLeave() {
+        Future<Void> leaveSent = protocol.leave();
+        return wasMember || brokers.knowsCoordinator(settings.group()) ? leaveSent : Future.succeededFuture();
+    }
+
+    @Override
+    public List<Reading> reading() {
+        long nowMs = System.currentTimeMillis();
+        return owned.entrySet().stream()
+                .map(mine -> new Reading(
+                        Optional.of(settings.group()),
+                        mine.getKey(),
+                        mine.getValue().ledger().position(),
+                        -1,
+                        Duration.ofMillis(mine.getValue().ledger().oldestOpenMs(nowMs))))
+                .toList();
+    }
+
+    // Events of the group protocol
+
+    @Override
+    public void joined() {
+        wasMember = true;
+    }
+
+    @Override
+    public boolean shouldRetry(Throwable failure) {
+        if (left != null) {
+            return false;
+        }
+        if (failure instanceof UnsupportedVersionException && !wasMember && protocol instanceof HeartbeatProtocol) {
+            log.debug("the coordinator of group {} only knows the classic protocol", settings.group());
+            protocol = classic();
+            protocol.subscribe(topics.names());
+            return false;
+        }
+        if (!wasMember
+                && !hasWarnedOfDelay
+                && System.nanoTime() - beginNs > options.deliveryTimeout().toNanos()) {
+            hasWarnedOfDelay = true;
+            log.warn("group {} cannot be joined yet: {}", settings.group(), failure.toString());
+        }
+        boolean isTaken = failure instanceof UnreleasedInstanceIdException;
+        if (isTaken && !hasWarnedOfOther) {
+            hasWarnedOfOther = true;
+            log.warn(
+                    "group {} has a member {} that has not left; this one joins when that member leaves or times out",
+                    settings.group(),
+                    settings.instanceId());
+        }
+        if (isTaken || Retries.isRetriable(failure)) {
+            return true;
+        }
+        reader.fail(failure);
+        return false;
+    }
+
+    @Override
+    public Map<TopicPartition, Uuid> owned() {
+        Map<TopicPartition, Uuid> mine = new HashMap<>(target);
+        owned.forEach((partition, it) -> mine.put(partition, it.topic()));
+        return mine;
+    }
+
+    @Override
+    public void assign(Map<TopicPartition, Uuid> wanted) {
+        target = wanted;
+        reconcile();
+    }
+
+    @Override
+    public void lose(String why) {
+        if (!owned.isEmpty()) {
+            log.warn("group {} has given this member's partitions to others: {}", settings.group(), why);
+        }
+        target = new HashMap<>();
+        lostPartitions.putAll(owned);
+        reader.remove(List.copyOf(owned.keySet()));
+        drop(owned.keySet());
+    }
+
+    @Override
+    public Future<Void> revokeAll() {
+        target = new HashMap<>();
+        return revoke(target).mapEmpty();
+    }
+
+    // Reconciliation
+
+    /**
+     * Moves the owned partitions towards the target assignment. It revokes partitions first, and then starts new ones.
+     */
+    private void reconcile() {
+        if (isReconciling || isEnding) {
+            return;
+        }
+        isReconciling = true;
+        vertx.cancelTimer(reconcileTimer);
+        Map<TopicPartition, Uuid> assignment = target;
+        revoke(assignment)
+                .compose(given -> {
+                    if (given) {
+                        protocol.moved(true); // other members wait for these partitions
+                    }
+                    return startAssigned(assignment);
+                })
+                .onComplete(done -> {
+                    isReconciling = false;
+                    if (done.failed() && !Retries.isRetriable(done.cause())) {
+                        reader.fail(done.cause());
+                    } else if (done.failed()
+                            || target != assignment
+                            || !owned.keySet().containsAll(assignment.keySet())) {
+                        attempts = target == assignment ? attempts + 1 : 1;
+                        reconcileTimer =
+                                vertx.setTimer(Math.min(attempts, MAX_BACKOFF_STEPS) * PAUSE_MS, again -> reconcile());
+                        if (attempts == MAX_BACKOFF_STEPS) {
+                            logDelayedPartitions(assignment, done.failed() ? done.cause() : done.result());
+                        }
+                    } else {
+                        attempts = 0;
+                    }
+                });
+    }
+
+    /** Logs why assigned partitions cannot be read yet, which would be invisible otherwise. */
+    private void logDelayedPartitions(Map<TopicPartition, Uuid> assignment, @Nullable Throwable why) {
+        Set<TopicPartition> late = new HashSet<>(assignment.keySet());
+        late.removeAll(owned.keySet());
+        log.warn("group {}: {} cannot be read yet: {}", settings.group(), late, String.valueOf(why));
+    }
+
+    /** Revokes the partitions that the assignment lacks. Returns true if there were any. */
+    private Future<Boolean> revoke(Map<TopicPartition, Uuid> wanted) {
+        Map<TopicPartition, Owned> leaving = new HashMap<>(owned);
+        leaving.entrySet().removeIf(mine -> mine.getValue().topic().equals(wanted.get(mine.getKey())));
+        if (leaving.isEmpty()) {
+            return Future.succeededFuture(false);
+        }
+        reader.remove(leaving.keySet());
+        return Retries.within(vertx, REVOKE_TIMEOUT, drain(leaving))
+                .transform(done -> finalCommit(leaving))
+                .transform(committed -> {
+                    if (committed.failed()) {
+                        log.warn(
+                                "group {}: {} go to other members without a last commit: {}",
+                                settings.group(),
+                                leaving.keySet(),
+                                committed.cause().toString());
+                    }
+                    leaving.forEach(owned::remove);
+                    notifyListener();
+                    return Future.succeededFuture(true);
+                });
+    }
+
+    /** Stops delivering these partitions, and completes when the application has finished their records. */
+    private Future<Void> drain(Map<TopicPartition, Owned> partitions) {
+        Promise<Void> done = Promise.promise();
+        Future.join(partitions.values().stream()
+                        .map(mine -> mine.ledger().close())
+                        .toList())
+                .onComplete(last -> bridge.own().runOnContext(back -> done.complete()));
+        return done.future();
+    }
+
+    /** Starts the newly assigned partitions. Returns the reason why some cannot start yet, or null. */
+    private Future<@Nullable Throwable> startAssigned(Map<TopicPartition, Uuid> wanted) {
+        Map<TopicPartition, Uuid> coming = new HashMap<>(wanted);
+        coming.keySet().removeAll(owned.keySet());
+        if (coming.isEmpty()) {
+            protocol.moved(false);
+            return Future.succeededFuture();
+        }
+        return commits.startOffsets(coming.keySet(), protocol.handle()).map(found -> {
+            if (target == wanted && !isEnding) {
+                Map<TopicPartition, Owned> taken = new HashMap<>();
+                found.positions()
+                        .forEach((partition, position) -> taken.put(
+                                partition, own(partition, coming.getOrDefault(partition, Uuid.ZERO_UUID), position)));
+                begin(taken);
+            }
+            if (!found.positions().isEmpty()) {
+                protocol.moved(false);
+            }
+            return found.late().values().stream().findAny().orElse(null);
+        });
+    }
+
+    /** Without a committed offset, continues where this member was. Only a topic id shows that the log is still the same. */
+    private Owned own(TopicPartition partition, Uuid topic, GroupCommits.Position start) {
+        Owned before = lostPartitions.remove(partition);
+        if (!start.isCommitted() && before != null && before.topic().equals(topic) && !topic.equals(Uuid.ZERO_UUID)) {
+            return new Owned(topic, new AckLedger(before.ledger().position(), false));
+        }
+        return new Owned(topic, new AckLedger(start.offset(), start.isCommitted()));
+    }
+
+    /** Starts all partitions together, so that one fetch request includes them. */
+    private void begin(Map<TopicPartition, Owned> taken) {
+        owned.putAll(taken);
+        Map<TopicPartition, Long> from = new HashMap<>();
+        taken.forEach((partition, mine) -> from.put(partition, mine.ledger().position()));
+        reader.add(from);
+        taken.keySet().stream().filter(holders::containsKey).forEach(reader::pause);
+        notifyListener();
+    }
+
+    private void notifyListener() {
+        Set<TopicPartition> now = partitions();
+        user.runOnContext(there -> settings.listener().accept(now));
+    }
+
+    private void drop(Collection<TopicPartition> partitions) {
+        for (TopicPartition partition : Set.copyOf(partitions)) {
+            Owned lost = owned.remove(partition);
+            if (lost != null) {
+                lost.ledger().lose();
+            }
+        }
+        notifyListener();
+    }
+
+    // Pausing and seeking
+
+    @Override
+    public Set<TopicPartition> partitions() {
+        return Set.copyOf(owned.keySet());
+    }
+
+    @Override
+    @SuppressWarnings("removal") // Kafka has no other way to create group metadata
+    public ConsumerGroupMetadata group() {
+        GroupProtocol.MemberHandle handle = protocol.handle();
+        return new ConsumerGroupMetadata(
+                settings.group(), handle.epoch(), handle.memberId(), Optional.ofNullable(handle.instanceId()));
+    }
+
+    /** Pauses the partition until all its holders have released it. */
+    @Override
+    public void hold(TopicPartition partition, Object holder) {
+        holders.computeIfAbsent(partition, first -> new HashSet<>()).add(holder);
+        reader.pause(partition);
+    }
+
+    @Override
+    public void release(TopicPartition partition, Object holder) {
+        Set<Object> all = holders.get(partition);
+        if (all != null && all.remove(holder) && all.isEmpty()) {
+            holders.remove(partition);
+            reader.resume(partition);
+        }
+    }
+
+    /** Continues at the offset with a new ledger, so that earlier deliveries can no longer be acknowledged. */
+    @Override
+    public void seek(TopicPartition partition, long offset) {
+        Owned mine = owned.get(partition);
+        if (mine != null) {
+            reader.remove(List.of(partition));
+            mine.ledger().lose();
+            begin(Map.of(partition, new Owned(mine.topic(), new AckLedger(offset))));
+        }
+    }
+
+    /** Restarts the partition at its committed offset, as if it were newly assigned. Thread-safe. */
+    public void readAgain(TopicPartition partition, AckLedger ledger) {
+        ifCurrent(partition, ledger, () -> {
+            reader.remove(List.of(partition));
+            drop(List.of(partition));
+            reconcile();
+        });
+    }
+
+    /** Delivers the partition again from its first unacknowledged record. Thread-safe. */
+    public void rewind(TopicPartition partition, AckLedger ledger) {
+        ifCurrent(partition, ledger, () -> seek(partition, ledger.position()));
+    }
+
+    private void ifCurrent(TopicPartition partition, AckLedger ledger, Runnable task) {
+        bridge.own().runOnContext(here -> {
+            Owned mine = owned.get(partition);
+            if (mine != null && mine.ledger().equals(ledger)) {
+                task.run();
+            }
+        });
+    }
+
+    // Commits
+
+    /** Commits at once, and completes when all offsets before {@code end} are committed. Thread-safe. */
+    public Uni<Void> commit(TopicPartition partition, AckLedger ledger, long end) {
+        return bridge.uni(() -> brokers.withRetries(() -> periodicCommits.commitNow(partition, ledger, end))
+                .recover(failure -> PeriodicCommits.late(failure, partition, ledger, end)));
+    }
+
+    /** Commits these partitions for the last time. Later acknowledgements fail. */
+    private Future<Void> finalCommit(Map<TopicPartition, Owned> partitions) {
+        Map<TopicPartition, AckLedger> ledgers = ledgers(partitions);
+        ledgers.values().forEach(AckLedger::lose);
+        return Retries.within(
+                vertx,
+                FINAL_COMMIT_TIMEOUT,
+                brokers.withRetries(FINAL_COMMIT_TIMEOUT, () -> commits.commit(ledgers, protocol.handle())));
+    }
+
+    /**
+     * Commits offsets as part of a transaction. The caller runs on the context of the transaction's client, which may
+     * differ from this member's.
+     */
+    public Future<Void> commitIn(
+            String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Runnable check) {
+        Context caller = bridge.caller();
+        Promise<Void> done = Promise.promise();
+        bridge.own().runOnContext(here -> Future.succeededFuture()
+                .compose(any -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
+                    check.run();
+                    return commits.commit(transactionalId, writer, positions, protocol.handle());
+                }))
+                .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
+        return done.future();
+    }
+
+    public String groupId() {
+        return settings.group();
+    }
+
+    /** Moves the ledgers past transaction markers and aborted records, so that a group without work has no lag. */
+    private Map<TopicPartition, AckLedger> advancedLedgers() {
+        owned.forEach((partition, mine) -> mine.ledger().skipTo(reader.position(partition)));
+        return ledgers(owned);
+    }
+
+    private static Map<TopicPartition, AckLedger> ledgers(Map<TopicPartition, Owned> partitions) {
+        Map<TopicPartition, AckLedger> ledgers = new HashMap<>();
+        partitions.forEach((partition, mine) -> ledgers.put(partition, mine.ledger()));
+        return ledgers;
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.consume;
+
+import org.apache.kafka.common.TopicPartition;
+
+/** The position and fetch state of a stream in one partition. */
+public final class PartitionCursor {
+
+    public final TopicPartition partition;
+
+    /** The exclusive end of the offsets to read. */
+    public final long endOffset;
+
+    /** The offset of the next record to read. */
+    public long offset;
+
+    /** True while a fetch is in flight, or its records are buffered. */
+    public boolean isBusy;
+
+    public boolean isPaused;
+
+    /** True once the partition was removed from the stream, or has reached its end offset. */
+    public boolean isOver;
+
+    /** The time since which the metadata has lacked this partition; 0 if it is present. */
+    long missingSinceMs;
+
+    public PartitionCursor(TopicPartition partition, long offset, long endOffset) {
+        this.partition = partition;
+        this.offset = offset;
+        this.endOffset = endOffset;
+    }
+
+    void moveTo(long next) {
+        offset = next;
+        isOver |= next >= endOffset;
+    }
+}

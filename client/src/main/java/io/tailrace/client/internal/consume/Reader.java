@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.consume;
+
+import io.tailrace.client.ClientHealth.Reading;
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.records.RawRecords;
+import io.tailrace.client.internal.runtime.PendingPoll;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads some partitions and returns their records in portions, on demand. It fetches from a broker again when that broker's last
+ * response is consumed. So it buffers at most one compressed response per broker, and an idle broker delays no other. It runs
+ * only on the client's context.
+ */
+public final class Reader implements Lifecycle.Part, Steerable {
+
+    /** The number of bytes to decompress at a time. */
+    private static final int PORTION_BYTES = 256 << 10;
+
+    /** Ordered for fairness: a partition moves to the end when it returns records. */
+    private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
+
+    private final FetchBuffer arrived = new FetchBuffer();
+
+    private final Fetcher fetcher;
+    private final Predicate<KafkaException> skips;
+    private final PendingPoll<List<RawRecords>> poll = new PendingPoll<>();
+    private @Nullable Throwable failure;
+    private boolean isBounded;
+    private boolean ended;
+
+    /** @param skips receives the failure of a corrupt batch, and returns true to skip it */
+    public Reader(
+            Vertx vertx, Brokers brokers, ClientOptions options, Fetcher.Owner owner, Predicate<KafkaException> skips) {
+        this.skips = skips;
+        this.fetcher = new Fetcher(vertx, brokers, options, owner, cursors, arrived, this::deliver, this::fail);
+    }
+
+    public void add(Map<TopicPartition, Long> from) {
+        from.forEach(
+                (partition, offset) -> cursors.put(partition, new PartitionCursor(partition, offset, Long.MAX_VALUE)));
+        fetcher.fetch();
+    }
+
+    /** Reads all partitions of a topic, including those that are added later. */
+    public void addAll(String topic, Map<TopicPartition, Long> from) {
+        fetcher.follow(topic, from.size());
+        add(from);
+    }
+
+    /** Reads each partition up to its exclusive end offset. An empty portion signals that all have reached it. */
+    public void add(Map<TopicPartition, Long> from, Map<TopicPartition, Long> ends) {
+        isBounded = true;
+        from.forEach((partition, offset) -> {
+            long end = ends.getOrDefault(partition, 0L);
+            if (offset < end) {
+                cursors.put(partition, new PartitionCursor(partition, offset, end));
+            }
+        });
+        fetcher.fetch();
+    }
+
+    /** Stops reading these partitions, and drops their buffered records. */
+    void remove(Collection<TopicPartition> partitions) {
+        for (TopicPartition partition : partitions) {
+            PartitionCursor cursor = cursors.remove(partition);
+            if (cursor != null) {
+                cursor.isOver = true;
+                arrived.drop(partition);
+            }
+        }
+    }
+
+    /** Returns the offset after all records and markers that have been taken; -1 if the partition is not read. */
+    long position(TopicPartition partition) {
+        PartitionCursor cursor = cursors.get(partition);
+        return cursor == null ? -1 : cursor.offset;
+    }
+
+    /** Stops delivering one partition until {@link #resume}. */
+    void pause(TopicPartition partition) {
+        PartitionCursor cursor = cursors.get(partition);
+        if (cursor != null) {
+            cursor.isPaused = true;
+        }
+    }
+
+    void resume(TopicPartition partition) {
+        PartitionCursor cursor = cursors.get(partition);
+        if (cursor != null && cursor.isPaused) {
+            cursor.isPaused = false;
+            arrived.resume(partition);
+            deliver();
+            fetcher.fetch();
+        }
+    }
+
+    @Override
+    public Set<TopicPartition> partitions() {
+        return Set.copyOf(cursors.keySet());
+    }
+
+    @Override
+    public void hold(TopicPartition partition, Object holder) {
+        pause(partition);
+    }
+
+    @Override
+    public void release(TopicPartition partition, Object holder) {
+        resume(partition);
+    }
+
+    @Override
+    public void seek(TopicPartition partition, long offset) {
+        PartitionCursor before = cursors.get(partition);
+        remove(List.of(partition));
+        add(Map.of(partition, offset));
+        if (before != null && before.isPaused) {
+            pause(partition);
+        }
+    }
+
+    // Closing
+
+    /** Ends the reader after the subscriber has cancelled. */
+    public void cancel() {
+        poll.cancel();
+        end();
+    }
+
+    /** Completes the stream after the records that it has already returned. */
+    @Override
+    public Future<Void> finish() {
+        isBounded = true;
+        end();
+        poll.complete(List.of());
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> stop(Throwable cause) {
+        fail(cause);
+        return Future.succeededFuture();
+    }
+
+    /** Completes an endless stream. A bounded stream fails, because it has not reached its end. */
+    @Override
+    public Future<Void> stopWithVertx(Throwable cause) {
+        return isBounded ? stop(cause) : finish();
+    }
+
+    @Override
+    public List<Reading> reading() {
+        return cursors.values().stream()
+                .map(cursor -> new Reading(Optional.empty(), cursor.partition, cursor.offset, -1, Duration.ZERO))
+                .toList();
+    }
+
+    void fail(Throwable cause) {
+        if (failure == null && !ended) {
+            failure = cause;
+            end();
+            poll.fail(cause);
+        }
+    }
+
+    /** Returns true once the stream has completed, failed or been cancelled. */
+    public boolean hasEnded() {
+        return ended;
+    }
+
+    private void end() {
+        if (!ended) {
+            ended = true;
+            cursors.clear();
+            arrived.clear();
+            fetcher.end();
+        }
+    }
+
+    // Delivery
+
+    /**
+     * Returns the next records of any partitions, as soon as there are some. The previous result must have completed.
+     */
+    public Future<List<RawRecords>> next() {
+        List<RawRecords> records = take();
+        if (!records.isEmpty()) {
+            return Future.succeededFuture(records);
+        }
+        if (failure != null) {
+            return Future.failedFuture(failure);
+        }
+        if (isExhausted()) {
+            return Future.succeededFuture(records);
+        }
+        return poll.await();
+    }
+
+    private boolean isExhausted() {
+        return isBounded && cursors.isEmpty() && arrived.isEmpty();
+    }
+
+    private void deliver() {
+        if (poll.isWaiting()) {
+            List<RawRecords> records = take();
+            if (!records.isEmpty() || isExhausted()) {
+                poll.complete(records);
+            }
+        }
+    }
+
+    private List<RawRecords> take() {
+        List<RawRecords> records = new ArrayList<>();
+        try {
+            arrived.take(PORTION_BYTES, skips, records);
+        } catch (CorruptRecordException damaged) {
+            failAfter(records, damaged);
+        }
+        if (isBounded) {
+            cursors.values().removeIf(cursor -> cursor.isOver);
+        }
+        fetcher.fetch();
+        return records;
+    }
+
+    /** Fails the stream after the records before the corrupt batch have been delivered. */
+    private void failAfter(List<RawRecords> records, Throwable cause) {
+        if (records.isEmpty()) {
+            fail(cause);
+        } else {
+            failure = cause;
+            end();
+        }
+    }
+}

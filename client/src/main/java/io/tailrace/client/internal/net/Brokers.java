@@ -1,0 +1,397 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.net;
+
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.internal.net.Connections.Use;
+import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.client.internal.runtime.VertxInternals;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.SocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster as this client knows it: brokers, leaders and coordinators. It runs only on the client's context. */
+public final class Brokers {
+
+    private static final int METADATA_VERSION = 12;
+    private static final int FIND_COORDINATOR_VERSION = 4;
+    private static final int FIND_ONE_COORDINATOR_VERSION = 3;
+
+    /** The interval of metadata refreshes, which find new partitions. */
+    private static final long REFRESH_MS = Duration.ofMinutes(4).toMillis();
+
+    /** How long an unknown topic is retried. It may just have been created, and the node's metadata may lag. */
+    private static final Duration UNKNOWN_TOPIC_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
+
+    /**
+     * The metadata of a topic.
+     *
+     * @param leaders the node id of each partition's leader, or -1 if there is none
+     */
+    public record TopicView(List<Integer> leaders) {}
+
+    private static final byte GROUP = 0;
+    private static final byte TRANSACTION = 1;
+
+    /** A group id or a transactional id, with its type. */
+    private record CoordinatorKey(byte type, String key) {}
+
+    private final Vertx vertx;
+    private final ClientOptions options;
+    private final Connections connections;
+    private final Retries attempts;
+    private final List<SocketAddress> bootstrap;
+    private final Map<Integer, SocketAddress> nodes = new HashMap<>();
+    private final Map<String, Future<TopicView>> topics = new HashMap<>();
+    private final Map<Uuid, String> topicNames = new HashMap<>();
+    private final Map<CoordinatorKey, Future<SocketAddress>> coordinators = new HashMap<>();
+    private int nextTried;
+    private long refreshTimer = -1;
+
+    public Brokers(Vertx vertx, VertxInternals internals, ClientOptions options, ConnectionSecurity security) {
+        this.vertx = vertx;
+        this.options = options;
+        this.connections = new Connections(vertx, internals, options, security);
+        this.attempts = new Retries(vertx);
+        this.bootstrap =
+                options.bootstrapServers().stream().map(Brokers::address).toList();
+    }
+
+    /**
+     * Parses {@code host:port}.
+     *
+     * @throws IllegalArgumentException if the host or the port is missing
+     */
+    public static SocketAddress address(String hostAndPort) {
+        if (!hostAndPort.matches(".+:\\d{1,5}")) {
+            throw new IllegalArgumentException(
+                    "a broker is host:port, such as localhost:9092, not \"" + hostAndPort + "\"");
+        }
+        int colon = hostAndPort.lastIndexOf(':');
+        return SocketAddress.inetSocketAddress(
+                Integer.parseInt(hostAndPort.substring(colon + 1)), hostAndPort.substring(0, colon));
+    }
+
+    // Connections
+
+    /** Returns a connection to any broker: an open one if possible, otherwise to the next known address. */
+    public Future<Connection> any() {
+        Future<Connection> ready = connections.ready(Connections.ASK);
+        if (ready != null) {
+            return ready;
+        }
+        List<SocketAddress> known = new ArrayList<>(bootstrap);
+        nodes.values().stream().filter(node -> !bootstrap.contains(node)).forEach(known::add);
+        return connections.to(known.get(nextTried++ % known.size()), Connections.ASK);
+    }
+
+    /** Completes when any broker has responded to a request. */
+    public Future<Void> reach() {
+        return any().compose(
+                        connection -> connection.ask(new MetadataRequestData().setTopics(List.of()), METADATA_VERSION))
+                .mapEmpty();
+    }
+
+    public Future<Connection> node(int id, Use use) {
+        SocketAddress address = nodes.get(id);
+        return address == null
+                ? Future.failedFuture(new LeaderNotAvailableException("node " + id + " is not known"))
+                : connections.to(address, use);
+    }
+
+    public void release(Use use) {
+        connections.release(use);
+    }
+
+    /** Retries an operation until it succeeds, fails permanently, or exceeds {@link ClientOptions#deliveryTimeout}. */
+    public <T> Future<T> withRetries(Supplier<Future<T>> attempt) {
+        return withRetries(options.deliveryTimeout(), attempt);
+    }
+
+    public <T> Future<T> withRetries(Duration timeout, Supplier<Future<T>> attempt) {
+        return attempts.until(failure -> timeout, attempt);
+    }
+
+    /** Like {@link #withRetries(Supplier)}, without a time limit. An unknown topic is not retried. */
+    public <T> Future<T> retryWhileUnreachable(Supplier<Future<T>> attempt) {
+        return attempts.until(
+                failure -> failure instanceof UnknownTopicOrPartitionException ? Duration.ZERO : FOREVER, attempt);
+    }
+
+    /** Closes all connections. Running and later operations fail with the cause. */
+    Future<Void> end(Throwable cause) {
+        vertx.cancelTimer(refreshTimer);
+        attempts.end(cause);
+        return connections.end(cause);
+    }
+
+    // Topics
+
+    /**
+     * Returns the cached metadata of a topic, and fetches it if necessary.
+     *
+     * @param mayCreate true to allow automatic creation of the topic
+     * @return fails with an {@link UnknownTopicOrPartitionException} if the topic does not exist
+     */
+    public Future<TopicView> topic(String name, boolean mayCreate) {
+        Future<TopicView> known = topics.get(name);
+        if (known == null) {
+            known = find(name, mayCreate);
+            topics.put(name, known);
+            Future<TopicView> asked = known;
+            asked.onFailure(none -> topics.remove(name, asked));
+        }
+        return known;
+    }
+
+    /** Returns the leader of a partition: -1 if there is none, and null if the metadata is not cached. */
+    @Nullable
+    public Integer leader(TopicPartition partition) {
+        Future<TopicView> known = topics.get(partition.topic());
+        if (known == null || !known.succeeded()) {
+            return null;
+        }
+        List<Integer> leaders = known.result().leaders();
+        if (partition.partition() < leaders.size()) {
+            return leaders.get(partition.partition());
+        }
+        topics.remove(partition.topic()); // the partition may be newer than the cached metadata
+        return null;
+    }
+
+    /** Returns the cached number of partitions, or 0 if the topic is not cached. */
+    public int partitions(String topic) {
+        Future<TopicView> known = topics.get(topic);
+        return known == null || !known.succeeded()
+                ? 0
+                : known.result().leaders().size();
+    }
+
+    /** Invalidates the cached metadata of a topic. */
+    public void forget(String topic) {
+        Future<TopicView> known = topics.get(topic);
+        if (known != null && known.isComplete()) {
+            topics.remove(topic);
+        }
+    }
+
+    /** Resolves topic ids to names. Topics that do not exist are left out. */
+    public Future<Map<Uuid, String>> names(Collection<Uuid> ids) {
+        List<MetadataRequestTopic> unknown = ids.stream()
+                .filter(id -> !topicNames.containsKey(id))
+                .map(id -> new MetadataRequestTopic().setTopicId(id).setName(null))
+                .toList();
+        return (unknown.isEmpty() ? Future.succeededFuture() : ask(unknown, false)).map(asked -> {
+            Map<Uuid, String> names = new HashMap<>(topicNames);
+            names.keySet().retainAll(ids);
+            return names;
+        });
+    }
+
+    /**
+     * Fetches the partition counts of topics. Topics that do not exist are left out.
+     *
+     * @param names empty for all topics except internal ones
+     */
+    public Future<Map<String, Integer>> partitions(Collection<String> names) {
+        List<MetadataRequestTopic> asked = names.isEmpty()
+                ? null
+                : names.stream()
+                        .map(name -> new MetadataRequestTopic().setName(name))
+                        .toList();
+        return ask(asked, false).map(response -> {
+            Map<String, Integer> counts = new HashMap<>();
+            for (MetadataResponseTopic topic : response.topics()) {
+                if (topic.errorCode() == Errors.NONE.code() && (asked != null || !topic.isInternal())) {
+                    counts.put(topic.name(), topic.partitions().size());
+                }
+            }
+            return counts;
+        });
+    }
+
+    /** Fetches a topic's metadata, which may contain an error code. */
+    public Future<MetadataResponseTopic> describe(String name) {
+        return ask(List.of(new MetadataRequestTopic().setName(name)), false)
+                .map(response -> response.topics().iterator().next());
+    }
+
+    /** Fetches all brokers, by id. */
+    public Future<Map<Integer, Node>> members() {
+        return ask(List.of(), false).map(response -> {
+            Map<Integer, Node> members = new TreeMap<>();
+            response.brokers()
+                    .forEach(broker -> members.put(
+                            broker.nodeId(), new Node(broker.nodeId(), broker.host(), broker.port(), broker.rack())));
+            return members;
+        });
+    }
+
+    /** Returns a connection for admin requests. They go to the controller, because not all brokers forward them. */
+    public Future<Connection> controller() {
+        return ask(List.of(), false).compose(response -> node(response.controllerId(), Connections.ASK));
+    }
+
+    private Future<TopicView> find(String name, boolean mayCreate) {
+        boolean isNew = !topicNames.containsValue(name);
+        return attempts.until(
+                failure -> isNew
+                                && failure instanceof UnknownTopicOrPartitionException
+                                && options.deliveryTimeout().compareTo(UNKNOWN_TOPIC_TIMEOUT) > 0
+                        ? UNKNOWN_TOPIC_TIMEOUT
+                        : options.deliveryTimeout(),
+                () -> ask(List.of(new MetadataRequestTopic().setName(name)), mayCreate)
+                        .compose(response -> {
+                            MetadataResponseTopic topic = response.topics().find(name);
+                            Errors error = topic == null
+                                    ? Errors.UNKNOWN_TOPIC_OR_PARTITION
+                                    : Errors.forCode(topic.errorCode());
+                            if (topic != null && error == Errors.NONE) {
+                                return Future.succeededFuture(view(topic));
+                            }
+                            return Future.failedFuture(
+                                    error == Errors.UNKNOWN_TOPIC_OR_PARTITION
+                                            ? error.exception("there is no topic " + name)
+                                            : error.exception());
+                        }));
+    }
+
+    /** Sends a metadata request, and caches the broker addresses and topic names of the response. */
+    private Future<MetadataResponseData> ask(@Nullable List<MetadataRequestTopic> asked, boolean mayCreate) {
+        return any().compose(connection -> connection.<MetadataResponseData>ask(
+                        new MetadataRequestData().setTopics(asked).setAllowAutoTopicCreation(mayCreate),
+                        METADATA_VERSION))
+                .map(response -> {
+                    response.brokers()
+                            .forEach(broker -> nodes.put(
+                                    broker.nodeId(), SocketAddress.inetSocketAddress(broker.port(), broker.host())));
+                    for (MetadataResponseTopic topic : response.topics()) {
+                        if (topic.errorCode() == Errors.NONE.code() && topic.name() != null) {
+                            topicNames.put(topic.topicId(), topic.name());
+                        }
+                    }
+                    if (refreshTimer < 0) {
+                        refreshTimer = vertx.setPeriodic(REFRESH_MS, due -> refresh());
+                    }
+                    return response;
+                });
+    }
+
+    private static TopicView view(MetadataResponseTopic topic) {
+        Integer[] leaders = new Integer[topic.partitions().size()];
+        for (MetadataResponsePartition partition : topic.partitions()) {
+            leaders[partition.partitionIndex()] = partition.leaderId();
+        }
+        return new TopicView(List.of(leaders));
+    }
+
+    /**
+     * Refreshes all cached topics. The old metadata stays in use until the response arrives, and errors are left to
+     * each topic's next user.
+     */
+    private void refresh() {
+        List<MetadataRequestTopic> known = topics.entrySet().stream()
+                .filter(topic -> topic.getValue().succeeded())
+                .map(topic -> new MetadataRequestTopic().setName(topic.getKey()))
+                .toList();
+        if (!known.isEmpty()) {
+            ask(known, false).onSuccess(response -> response.topics().forEach(topic -> {
+                if (topic.errorCode() == Errors.NONE.code()) {
+                    topics.put(topic.name(), Future.succeededFuture(view(topic)));
+                }
+            }));
+        }
+    }
+
+    // Coordinators
+
+    public Future<Connection> coordinator(String group) {
+        return coordinator(group, Connections.ASK);
+    }
+
+    /** Returns a separate connection to the coordinator, for requests whose responses may be delayed. */
+    public Future<Connection> coordinator(String group, Use use) {
+        return coordinator(new CoordinatorKey(GROUP, group), use);
+    }
+
+    public Future<Connection> transactionCoordinator(String id) {
+        return coordinator(new CoordinatorKey(TRANSACTION, id), Connections.ASK);
+    }
+
+    public boolean knowsCoordinator(String group) {
+        Future<SocketAddress> known = coordinators.get(new CoordinatorKey(GROUP, group));
+        return known != null && known.succeeded();
+    }
+
+    /** Invalidates the cached coordinator of a group. */
+    public void forgetCoordinator(String group) {
+        coordinators.remove(new CoordinatorKey(GROUP, group));
+    }
+
+    public void forgetTransactionCoordinator(String id) {
+        coordinators.remove(new CoordinatorKey(TRANSACTION, id));
+    }
+
+    private Future<Connection> coordinator(CoordinatorKey key, Use use) {
+        Future<SocketAddress> known = coordinators.get(key);
+        if (known == null) {
+            known = find(key);
+            coordinators.put(key, known);
+        }
+        return known.compose(address -> connections.to(address, use)).onFailure(failure -> coordinators.remove(key));
+    }
+
+    private Future<SocketAddress> find(CoordinatorKey key) {
+        return withRetries(() -> any().compose(connection -> connection
+                .<FindCoordinatorResponseData>ask(
+                        new FindCoordinatorRequestData().setKeyType(key.type()).setCoordinatorKeys(List.of(key.key())),
+                        FIND_COORDINATOR_VERSION)
+                .map(response -> response.coordinators().get(0))
+                .recover(failure -> failure instanceof UnsupportedVersionException
+                        ? findOne(connection, key)
+                        : Future.failedFuture(failure))
+                .compose(found -> {
+                    Errors error = Errors.forCode(found.errorCode());
+                    return error == Errors.NONE
+                            ? Future.succeededFuture(SocketAddress.inetSocketAddress(found.port(), found.host()))
+                            : Future.failedFuture(error.exception());
+                })));
+    }
+
+    /** Uses the old version of FindCoordinator, with a single key, for brokers such as Kafka before 3.0. */
+    private static Future<Coordinator> findOne(Connection connection, CoordinatorKey key) {
+        return connection
+                .<FindCoordinatorResponseData>ask(
+                        new FindCoordinatorRequestData().setKeyType(key.type()).setKey(key.key()),
+                        FIND_ONE_COORDINATOR_VERSION)
+                .map(response -> new Coordinator()
+                        .setErrorCode(response.errorCode())
+                        .setHost(response.host())
+                        .setPort(response.port()));
+    }
+}

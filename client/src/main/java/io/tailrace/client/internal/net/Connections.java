@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.net;
+
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.client.internal.runtime.VertxInternals;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.SocketAddress;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one connection for each broker and use. A broker responds in the order of the requests, so a waiting fetch
+ * would delay everything behind it. It runs only on the client's context.
+ */
+public final class Connections {
+
+    /** The purpose of a connection, compared by identity. Each stream has its own use for its fetches. */
+    public static final class Use {
+
+        private final String name;
+        private final boolean hasLocks;
+
+        /** @param name the name in metrics */
+        public Use(String name) {
+            this(name, false);
+        }
+
+        /**
+         * @param hasLocks true if the broker releases record locks when the connection closes, so that it must stay
+         *     open while idle
+         */
+        public Use(String name, boolean hasLocks) {
+            this.name = name;
+            this.hasLocks = hasLocks;
+        }
+
+        String name() {
+            return name;
+        }
+    }
+
+    public static final Use PRODUCE = new Use("produce");
+
+    /** For requests that brokers do not delay: metadata, offsets and most group requests. */
+    public static final Use ASK = new Use("ask");
+
+    private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.Connections");
+    private static final int CONNECT_TIMEOUT_MS = 5_000;
+
+    /**
+     * A connection is closed after one to two of these periods without a request. Azure silently drops idle connections
+     * after 240 s, and Kafka closes them after 10 minutes.
+     */
+    private static final long IDLE_MS = 100_000;
+
+    private record Key(SocketAddress to, Use use) {}
+
+    private final Vertx vertx;
+    private final VertxInternals internals;
+    private final NetClientOptions tcp =
+            new NetClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS).setTcpNoDelay(true);
+    private @Nullable NetClient net;
+    private final ClientOptions options;
+    private final ConnectionSecurity security;
+    private final long idleMs;
+    private final FirstContact contact = new FirstContact();
+    private final Map<Key, Future<Connection>> open = new HashMap<>();
+
+    /** The brokers whose last connection attempt failed. */
+    private final Set<SocketAddress> unreachable = new HashSet<>();
+
+    private @Nullable Throwable end;
+
+    public Connections(Vertx vertx, VertxInternals internals, ClientOptions options, ConnectionSecurity security) {
+        this(vertx, internals, options, security, IDLE_MS);
+    }
+
+    Connections(
+            Vertx vertx, VertxInternals internals, ClientOptions options, ConnectionSecurity security, long idleMs) {
+        this.idleMs = idleMs;
+        this.vertx = vertx;
+        this.internals = internals;
+        this.options = options;
+        this.security = security;
+        security.encrypt(tcp);
+    }
+
+    /** Returns an open connection of this use to any broker, or null. */
+    @Nullable
+    Future<Connection> ready(Use use) {
+        for (Map.Entry<Key, Future<Connection>> key : open.entrySet()) {
+            if (key.getKey().use() == use && key.getValue().succeeded()) {
+                return key.getValue();
+            }
+        }
+        return null;
+    }
+
+    public Future<Connection> to(SocketAddress address, Use use) {
+        if (end != null) {
+            return Future.failedFuture(end);
+        }
+        Key key = new Key(address, use);
+        Future<Connection> known = open.get(key);
+        if (known != null) {
+            return known;
+        }
+        KafkaException misconfigured = contact.verdict(System.currentTimeMillis());
+        if (misconfigured != null) {
+            return Future.failedFuture(misconfigured);
+        }
+        if (net == null) {
+            net = vertx.createNetClient(tcp); // created here, because it closes with the context that creates it
+        }
+        Future<Connection> connecting = connect(vertx, net, address)
+                .compose(socket -> Connection.ready(
+                        vertx,
+                        internals,
+                        socket,
+                        options,
+                        security,
+                        address.toString(),
+                        contact,
+                        internals.requestsTo(address, options.clientId() + "-" + use.name())));
+        open.put(key, connecting);
+        connecting
+                .onSuccess(connection -> {
+                    if (unreachable.remove(address)) {
+                        log.info("{} can be reached again", address);
+                    }
+                    connection.closed().onComplete(gone -> open.remove(key, connecting));
+                    if (!use.hasLocks) {
+                        closeIdle(key, connecting, connection);
+                    }
+                    if (connection.loginMs() > 0) {
+                        replaceBefore(connection.loginMs(), key, connecting, connection);
+                    }
+                })
+                .onFailure(failure -> {
+                    open.remove(key, connecting);
+                    if (Retries.isRetriable(failure)) {
+                        contact.failed(address.toString(), failure, System.currentTimeMillis());
+                    }
+                    if (end == null && unreachable.add(address)) {
+                        log.warn("cannot reach {}: {}", address, failure.toString());
+                    }
+                });
+        return connecting;
+    }
+
+    /** Tries each address of a host name in turn: the first may belong to a broker that is down. */
+    private static Future<NetSocket> connect(Vertx vertx, NetClient net, SocketAddress to) {
+        return net.connect(to).recover(refused -> vertx.executeBlocking(() -> InetAddress.getAllByName(to.host()))
+                .recover(unknown -> Future.failedFuture(refused))
+                .compose(all -> all.length < 2
+                        ? Future.failedFuture(refused)
+                        : connect(net, to.port(), List.of(all).iterator(), refused)));
+    }
+
+    static Future<NetSocket> connect(NetClient net, int port, Iterator<InetAddress> addresses, Throwable refused) {
+        return addresses.hasNext()
+                ? net.connect(SocketAddress.inetSocketAddress(new InetSocketAddress(addresses.next(), port)))
+                        .recover(again -> connect(net, port, addresses, refused))
+                : Future.failedFuture(refused);
+    }
+
+    /** Replaces a connection before its login expires, because the broker would close it then. */
+    private void replaceBefore(long endMs, Key key, Future<Connection> connecting, Connection connection) {
+        long timer = vertx.setTimer(Math.max(1, endMs * 8 / 10), due -> {
+            open.remove(key, connecting);
+            connection.retire();
+        });
+        connection.closed().onComplete(gone -> vertx.cancelTimer(timer));
+    }
+
+    /**
+     * Closes a connection when it is idle. If a firewall dropped it first, the next request would wait for its whole
+     * timeout.
+     */
+    private void closeIdle(Key key, Future<Connection> connecting, Connection connection) {
+        long timer = vertx.setPeriodic(idleMs, due -> {
+            if (connection.isIdle()) {
+                open.remove(key, connecting);
+                connection.retire();
+            }
+        });
+        connection.closed().onComplete(gone -> vertx.cancelTimer(timer));
+    }
+
+    /** Closes all connections of a use. */
+    void release(Use use) {
+        for (Map.Entry<Key, Future<Connection>> key : List.copyOf(open.entrySet())) {
+            if (key.getKey().use() == use) {
+                open.remove(key.getKey());
+                key.getValue().onSuccess(Connection::close);
+            }
+        }
+    }
+
+    /** Closes all connections, and rejects new ones with the cause. */
+    public Future<Void> end(Throwable cause) {
+        end = cause;
+        List.copyOf(open.values()).forEach(key -> key.onSuccess(Connection::close));
+        return net == null ? Future.succeededFuture() : net.close();
+    }
+}

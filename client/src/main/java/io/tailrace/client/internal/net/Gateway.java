@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.net;
+
+import io.tailrace.client.ClientSecurity;
+import io.tailrace.client.internal.runtime.VertxInternals;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.List;
+import javax.net.ssl.SSLHandshakeException;
+import org.apache.kafka.clients.producer.BufferExhaustedException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
+
+/** Sends requests to the HTTP ports of nodes, with the client's login and certificates. It runs only on the client's context. */
+public final class Gateway {
+
+    /** A node waits up to 30 seconds for a key index. */
+    private static final long SILENCE_TIMEOUT_MS = 45_000;
+
+    private static final int CONNECT_TIMEOUT_MS = 5_000;
+    private static final int MAX_IN_FLIGHT = 4_096;
+
+    private record Response(String url, int status, JsonObject body) {
+
+        String error() {
+            return url + " returned " + status + ": "
+                    + body.getValue("text", "is this the HTTP port of a Tailrace node?");
+        }
+    }
+
+    private final List<String> urls;
+    private final VertxInternals vertx;
+    private final Context context;
+    private final Brokers brokers;
+    private final ConnectionSecurity security;
+    private @Nullable HttpClient http;
+    private int current;
+    private int inFlight;
+
+    /** @param urls separated by commas */
+    public Gateway(String urls, VertxInternals vertx, Context context, Brokers brokers, ConnectionSecurity security) {
+        this.urls = Arrays.stream(urls.split(",", -1))
+                .map(url -> checked(url.strip(), security))
+                .toList();
+        this.vertx = vertx;
+        this.context = context;
+        this.brokers = brokers;
+        this.security = security;
+    }
+
+    private static String checked(String url, ConnectionSecurity security) {
+        if (!url.matches("https?://[^/?#@\\s]+(/[^?#\\s]*)?") || URI.create(url).getHost() == null) {
+            throw new IllegalArgumentException("expected URLs such as http://localhost:8080, without a login");
+        }
+        if (url.startsWith("http:")
+                && security.isEncrypted()
+                && security.login().isPresent()) {
+            throw new IllegalArgumentException(
+                    url + " would get the login of an encrypted client as plain text; use https");
+        }
+        return url.replaceAll("/+$", "");
+    }
+
+    /** Returns the body of a successful response. Unavailable nodes are retried in turn, until the delivery timeout. */
+    public Future<JsonObject> get(String path) {
+        if (inFlight >= MAX_IN_FLIGHT) {
+            return Future.failedFuture(
+                    new BufferExhaustedException(MAX_IN_FLIGHT + " reads by key are in flight already"));
+        }
+        inFlight++;
+        return brokers.withRetries(() -> attempt(path))
+                .onComplete(done -> inFlight--)
+                .map(Gateway::bodyOf);
+    }
+
+    private Future<Response> attempt(String path) {
+        int index = current;
+        String url = urls.get(index);
+        RequestOptions request =
+                HttpRequests.to(HttpMethod.GET, URI.create(url + path)).setIdleTimeout(SILENCE_TIMEOUT_MS);
+        return authorize(request)
+                .compose(authorized -> send(url, authorized))
+                .map(response -> {
+                    if (List.of(408, 429, 502, 503, 504).contains(response.status())) {
+                        throw new NetworkException(response.error());
+                    }
+                    return response;
+                })
+                .onFailure(failure -> current = (index + 1) % urls.size());
+    }
+
+    private Future<RequestOptions> authorize(RequestOptions request) {
+        ClientSecurity.Login login = security.login().orElse(null);
+        if (login == null) {
+            return Future.succeededFuture(request);
+        }
+        return login.mechanism().equals(ConnectionSecurity.OAUTHBEARER)
+                ? security.token(vertx, context).map(token -> request.putHeader("Authorization", "Bearer " + token))
+                : Future.succeededFuture(
+                        request.putHeader("Authorization", HttpRequests.basic(login.user(), login.password())));
+    }
+
+    private Future<Response> send(String url, RequestOptions request) {
+        return http().request(request)
+                .compose(open -> open.send())
+                .compose(response -> response.body().map(body -> new Response(url, response.statusCode(), parse(body))))
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof SSLHandshakeException
+                                ? new SslAuthenticationException("the TLS handshake with " + url + " failed", cause)
+                                : new NetworkException("no response from " + url + ": " + cause, cause)));
+    }
+
+    private HttpClient http() {
+        if (http == null) {
+            HttpClientOptions options = new HttpClientOptions().setConnectTimeout(CONNECT_TIMEOUT_MS);
+            security.encrypt(options);
+            http = vertx.newHttpClient(options);
+        }
+        return http;
+    }
+
+    public Future<Void> close() {
+        return http == null ? Future.succeededFuture() : http.close();
+    }
+
+    private static JsonObject parse(Buffer body) {
+        try {
+            return new JsonObject(body);
+        } catch (DecodeException fromAProxy) {
+            return new JsonObject();
+        }
+    }
+
+    private static JsonObject bodyOf(Response response) {
+        if (response.status() == 200 && !response.body().isEmpty()) {
+            return response.body();
+        }
+        if ("unknown-topic".equals(response.body().getValue("code"))) {
+            throw new UnknownTopicOrPartitionException(response.error());
+        }
+        throw switch (response.status()) {
+            case 401 -> new AuthenticationException(response.error());
+            case 403 -> new AuthorizationException(response.error());
+            default -> new KafkaException(response.error());
+        };
+    }
+}

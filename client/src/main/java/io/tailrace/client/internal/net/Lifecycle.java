@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.net;
+
+import io.tailrace.client.ClientHealth.Reading;
+import io.tailrace.client.internal.runtime.Retries;
+import io.tailrace.client.internal.runtime.VertxInternals;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The open parts of a client, and the order in which they close. Streams close first, because their handlers may send
+ * records. Writers then finish, and remaining work fails. It runs only on the client's context.
+ */
+public final class Lifecycle {
+
+    /** An open stream or writer. */
+    public interface Part {
+
+        /** Starts no new work, and completes when the running work has finished. */
+        Future<Void> finish();
+
+        /** Stops at once. Remaining work fails with the cause. Completes when the brokers have been notified. */
+        Future<Void> stop(Throwable cause);
+
+        /**
+         * Like {@link #stop}, when Vert.x closes. An endless stream completes normally, since a redeployment is no
+         * failure.
+         */
+        default Future<Void> stopWithVertx(Throwable cause) {
+            return stop(cause);
+        }
+
+        /** Returns the partitions that this part reads. Their lag is unknown, because it needs a request. */
+        default List<Reading> reading() {
+            return List.of();
+        }
+    }
+
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Vertx vertx;
+    private final Brokers brokers;
+    private final Set<Part> streams = new LinkedHashSet<>();
+    private final Set<Part> writers = new LinkedHashSet<>();
+
+    /** Removes the close hooks that {@link #open} has added to another Vert.x. */
+    private final Map<Part, Runnable> unhook = new HashMap<>();
+
+    private @Nullable Throwable streamsRefused;
+    private @Nullable Throwable recordsRefused;
+    private @Nullable Future<Void> closed;
+
+    public Lifecycle(Vertx vertx, Brokers brokers) {
+        this.vertx = vertx;
+        this.brokers = brokers;
+    }
+
+    /**
+     * Registers a stream. Fails if the client is closing.
+     *
+     * @param user the subscriber's context. If it belongs to another Vert.x instance, the stream ends when either
+     *     instance closes
+     */
+    public Future<Void> open(Part stream, Context user) {
+        if (streamsRefused != null) {
+            return Future.failedFuture(streamsRefused);
+        }
+        streams.add(stream);
+        Context own = vertx.getOrCreateContext();
+        if (!user.owner().equals(own.owner())) {
+            unhook.put(
+                    stream,
+                    VertxInternals.of(user.owner())
+                            .beforeClose(done -> own.runOnContext(
+                                    go -> stream.stopWithVertx(vertxIsClosed()).onComplete(stopped -> done.run()))));
+        }
+        return Future.succeededFuture();
+    }
+
+    public void ended(Part stream) {
+        streams.remove(stream);
+        Runnable hook = unhook.remove(stream);
+        if (hook != null) {
+            hook.run();
+        }
+    }
+
+    /** Returns the reason why the client rejects new records, or null while it accepts them. */
+    @Nullable
+    public Throwable recordsRefused() {
+        return recordsRefused;
+    }
+
+    /** Completes after the time. Fails instead if the client is closing. */
+    public Future<Void> pause(long ms) {
+        return streamsRefused != null
+                ? Future.failedFuture(streamsRefused)
+                : Future.future(over -> vertx.setTimer(ms, due -> over.complete()));
+    }
+
+    public List<Reading> reading() {
+        return streams.stream().flatMap(stream -> stream.reading().stream()).toList();
+    }
+
+    public void isWriting(Part writer) {
+        writers.add(writer);
+    }
+
+    /** Stops the writer if the client closes before {@code end}, or is closed already. */
+    public void writesUntil(Part writer, Future<?> end) {
+        isWriting(writer);
+        end.onComplete(done -> isIdle(writer));
+        if (recordsRefused != null) {
+            var unused = writer.stop(recordsRefused);
+        }
+    }
+
+    public void isIdle(Part writer) {
+        writers.remove(writer);
+    }
+
+    /**
+     * @param timeout the timeout for running work; zero stops it at once. Members always leave their groups, and get
+     *     extra time for that if it is zero
+     */
+    public Future<Void> close(Duration timeout) {
+        return close(timeout, new IllegalStateException("the client is closed"), Part::stop);
+    }
+
+    /** Closes the client because Vert.x is closing, or the verticle that created the client is undeployed. */
+    public Future<Void> closeWithVertx() {
+        return close(Duration.ZERO, vertxIsClosed(), Part::stopWithVertx);
+    }
+
+    private Future<Void> close(Duration timeout, Throwable cause, BiFunction<Part, Throwable, Future<Void>> stop) {
+        if (closed == null) {
+            streamsRefused = cause;
+            boolean isGraceful = timeout.compareTo(Duration.ZERO) > 0;
+            Duration toLeave = isGraceful && timeout.dividedBy(4).compareTo(LEAVE_TIMEOUT) < 0
+                    ? timeout.dividedBy(4)
+                    : LEAVE_TIMEOUT;
+            Future<Void> finished = isGraceful
+                    ? Retries.within(
+                            vertx,
+                            timeout.minus(toLeave),
+                            all(streams, Part::finish).eventually(() -> {
+                                recordsRefused = cause;
+                                return all(writers, Part::finish);
+                            }))
+                    : Future.succeededFuture();
+            closed = finished.transform(late -> {
+                        recordsRefused = cause;
+                        Future<Void> written = all(writers, writer -> writer.stop(cause));
+                        return Retries.within(
+                                vertx,
+                                toLeave,
+                                Future.join(written, all(streams, stream -> stop.apply(stream, cause))));
+                    })
+                    .transform(stopped -> brokers.end(cause));
+        }
+        return closed;
+    }
+
+    private static Throwable vertxIsClosed() {
+        return new IllegalStateException("Vert.x is closed");
+    }
+
+    private static Future<Void> all(Set<Part> parts, Function<Part, Future<Void>> end) {
+        return Future.join(List.copyOf(parts).stream().map(end).toList()).mapEmpty();
+    }
+}

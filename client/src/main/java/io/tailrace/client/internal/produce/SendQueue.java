@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.produce;
+
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.helpers.queues.Queues;
+import io.smallrye.mutiny.infrastructure.Infrastructure;
+import io.smallrye.mutiny.operators.AbstractUni;
+import io.smallrye.mutiny.subscription.UniSubscriber;
+import io.smallrye.mutiny.subscription.UniSubscription;
+import io.tailrace.client.internal.runtime.Bridge;
+import io.vertx.core.Context;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes records from any thread to the client's context, and their outcomes back to the senders' contexts. Each task
+ * moves all queued items, because a task for each record would cost more than the record.
+ */
+public final class SendQueue<K, V> {
+
+    private final Bridge bridge;
+    private final Writer writer;
+    private final Function<ProducerRecord<K, V>, Outgoing> encoder;
+    private final Queue<Outgoing> arrived = Queues.createMpscQueue();
+    private final AtomicBoolean isTaking = new AtomicBoolean();
+
+    /** The finished sends whose subscribers have not been notified yet. Confined to the client's context. */
+    private List<Sent> over = new ArrayList<>();
+
+    /** @param encoder called on each subscriber's thread, because a serializer may be slow */
+    public SendQueue(Bridge bridge, Writer writer, Function<ProducerRecord<K, V>, Outgoing> encoder) {
+        this.bridge = bridge;
+        this.writer = writer;
+        this.encoder = encoder;
+    }
+
+    public Uni<RecordMetadata> send(ProducerRecord<K, V> record) {
+        return Infrastructure.onUniCreation(new AbstractUni<RecordMetadata>() {
+
+            @Override
+            public void subscribe(UniSubscriber<? super RecordMetadata> subscriber) {
+                Sent sent = new Sent(bridge.caller(), subscriber);
+                subscriber.onSubscribe(sent);
+                Outgoing encoded;
+                try {
+                    encoded = encoder.apply(record);
+                } catch (RuntimeException unserializable) {
+                    subscriber.onFailure(unserializable);
+                    return;
+                }
+                encoded.setReceipt(sent);
+                arrived.add(encoded);
+                if (isTaking.compareAndSet(false, true)) {
+                    bridge.own().runOnContext(go -> take());
+                }
+            }
+        });
+    }
+
+    private void take() {
+        isTaking.set(false);
+        for (Outgoing record = arrived.poll(); record != null; record = arrived.poll()) {
+            writer.write(record);
+        }
+    }
+
+    private void report() {
+        List<Sent> all = over;
+        over = new ArrayList<>(all.size()); // the next round probably has a similar size
+        for (int i = 0; i < all.size(); ) {
+            Context caller = all.get(i).caller;
+            int first = i;
+            while (i < all.size() && all.get(i).caller.equals(caller)) {
+                i++;
+            }
+            List<Sent> its = all.subList(first, i);
+            caller.runOnContext(go -> its.forEach(Sent::report));
+        }
+    }
+
+    private final class Sent implements Outgoing.Receipt, UniSubscription {
+
+        private final Context caller;
+
+        /** Null after cancellation. A record that may have reached a broker is still written. */
+        private volatile @Nullable UniSubscriber<? super RecordMetadata> subscriber;
+
+        private @Nullable RecordMetadata where;
+        private @Nullable Throwable cause;
+
+        Sent(Context caller, UniSubscriber<? super RecordMetadata> subscriber) {
+            this.caller = caller;
+            this.subscriber = subscriber;
+        }
+
+        @Override
+        public void written(RecordMetadata there) {
+            where = there;
+            end();
+        }
+
+        @Override
+        public void failed(Throwable why) {
+            cause = why;
+            end();
+        }
+
+        private void end() {
+            over.add(this);
+            if (over.size() == 1) {
+                bridge.own().runOnContext(go -> SendQueue.this.report());
+            }
+        }
+
+        private void report() {
+            UniSubscriber<? super RecordMetadata> waiting = subscriber;
+            if (waiting == null) {
+                return;
+            }
+            if (cause != null) {
+                waiting.onFailure(cause);
+            } else {
+                waiting.onItem(where);
+            }
+        }
+
+        @Override
+        public void cancel() {
+            subscriber = null;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return subscriber == null;
+        }
+    }
+}

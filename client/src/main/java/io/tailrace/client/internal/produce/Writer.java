@@ -1,0 +1,524 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.produce;
+
+import io.tailrace.client.ClientOptions;
+import io.tailrace.client.internal.net.Brokers;
+import io.tailrace.client.internal.net.Brokers.TopicView;
+import io.tailrace.client.internal.net.Connections;
+import io.tailrace.client.internal.net.Lifecycle;
+import io.tailrace.client.internal.produce.PartitionQueue.Batch;
+import io.tailrace.client.internal.runtime.Retries;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.apache.kafka.clients.producer.BufferExhaustedException;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the records of one producer to the partition leaders. The batches that become ready in one event-loop task
+ * share a request to each broker. It runs only on the client's context.
+ */
+public final class Writer implements Lifecycle.Part {
+
+    private static final int PRODUCE_VERSION = 12;
+
+    /** With a higher version, brokers expect the second transaction protocol (KIP-890). */
+    private static final int TRANSACTIONAL_PRODUCE_VERSION = 11;
+
+    private static final short ACKS_ALL = -1;
+    private static final long PAUSE_MS = 50;
+    private static final int BATCH_OVERHEAD_BYTES = 128;
+
+    /** The maximum number of batches to compress in one task. Each may block the client's context for milliseconds. */
+    private static final int COMPRESSED_PER_TURN = 4;
+
+    /** The senders have cancelled, so none of them sees this exception. */
+    private static final CancellationException CANCELLED = new CancellationException("the send was cancelled");
+
+    /** The maximum size of a request with several batches. Some brokers reject requests above one megabyte. */
+    private static final int REQUEST_BYTES = 1_000_000;
+
+    private final Vertx vertx;
+    private final Brokers brokers;
+    private final ClientOptions options;
+    private final Compression codec;
+    private final Lifecycle lifecycle;
+    private final IdentitySource identities;
+    private final BufferPool buffers = new BufferPool();
+
+    /** The queues of each topic, indexed by partition. An element is null until the partition's first record. */
+    private final Map<String, @Nullable PartitionQueue[]> queues = new HashMap<>();
+
+    private final Set<PartitionQueue> ready = new LinkedHashSet<>();
+
+    /** The partition of each topic that receives records without a key, until its batch is sent. */
+    private final Map<String, Integer> stickyPartitions = new HashMap<>();
+
+    private long pendingBytes;
+
+    /** Senders that wait for buffer space, first come first served. */
+    private final Deque<Runnable> waitingForRoom = new ArrayDeque<>();
+
+    private final List<Promise<Void>> waitingForAll = new ArrayList<>();
+    private boolean isRoomNotificationScheduled;
+    private boolean scheduled;
+
+    /** The reason why the writer has stopped; null while it runs. */
+    private @Nullable Throwable stopped;
+
+    public Writer(
+            Vertx vertx,
+            Brokers brokers,
+            ClientOptions options,
+            Compression codec,
+            Lifecycle lifecycle,
+            IdentitySource identities) {
+        this.codec = codec;
+        this.vertx = vertx;
+        this.brokers = brokers;
+        this.options = options;
+        this.lifecycle = lifecycle;
+        this.identities = identities;
+    }
+
+    public boolean hasRoomFor(Outgoing record) {
+        return pendingBytes + record.sizeBytes <= options.maxPendingBytes() || pendingBytes == 0;
+    }
+
+    /** Runs the callback once after buffer space is released. Other senders may have used that space by then. */
+    public void whenThereIsRoom(Runnable again) {
+        waitingForRoom.add(again);
+    }
+
+    Lifecycle lifecycle() {
+        return lifecycle;
+    }
+
+    /** Like {@link #write}, but returns the outcome as a future. */
+    public Future<RecordMetadata> writeOne(Outgoing record) {
+        Promise<RecordMetadata> written = Promise.promise();
+        record.setReceipt(new Outgoing.Receipt() {
+
+            @Override
+            public void written(RecordMetadata where) {
+                written.complete(where);
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                written.fail(cause);
+            }
+        });
+        write(record);
+        return written.future();
+    }
+
+    /** Queues a record. Its {@linkplain Outgoing#setReceipt receipt} gets the outcome. */
+    void write(Outgoing record) {
+        Throwable refusal = refusal(record);
+        if (refusal != null) {
+            Outgoing.Receipt receipt = record.takeReceipt();
+            if (receipt != null) {
+                receipt.failed(refusal);
+            }
+            return;
+        }
+        if (pendingBytes == 0) {
+            lifecycle.isWriting(this);
+        }
+        pendingBytes += record.sizeBytes;
+        Future<TopicView> topic = brokers.topic(record.topic, true);
+        if (topic.succeeded()) {
+            enqueue(record, topic.result(), true);
+        } else {
+            topic.onSuccess(found -> enqueue(record, found, true)).onFailure(cause -> fail(record, cause));
+        }
+    }
+
+    private @Nullable Throwable refusal(Outgoing record) {
+        // A transaction that is open when the client closes may still finish.
+        Throwable closed = identities.transactionalId() == null ? lifecycle.recordsRefused() : stopped;
+        if (closed != null) {
+            return closed;
+        }
+        if (record.sizeBytes > options.maxPendingBytes()) {
+            return new RecordTooLargeException("a record of %d bytes is more than maxPendingBytes, %d"
+                    .formatted(record.sizeBytes, options.maxPendingBytes()));
+        }
+        if (pendingBytes + record.sizeBytes > options.maxPendingBytes()) {
+            return new BufferExhaustedException(
+                    pendingBytes + " bytes are in flight already; wait for earlier sends, or raise maxPendingBytes");
+        }
+        return null;
+    }
+
+    private void fail(Outgoing record, Throwable cause) {
+        Outgoing.Receipt receipt = record.takeReceipt();
+        if (receipt != null) {
+            release(record.sizeBytes);
+            receipt.failed(cause);
+        }
+    }
+
+    private void release(int bytes) {
+        pendingBytes -= bytes;
+        if (pendingBytes == 0) {
+            lifecycle.isIdle(this);
+            waitingForAll.forEach(Promise::tryComplete);
+            waitingForAll.clear();
+        }
+        if (!waitingForRoom.isEmpty() && !isRoomNotificationScheduled) {
+            isRoomNotificationScheduled = true;
+            vertx.runOnContext(go -> {
+                isRoomNotificationScheduled = false;
+                List<Runnable> all = List.copyOf(waitingForRoom);
+                waitingForRoom.clear();
+                all.forEach(Runnable::run);
+            });
+        }
+    }
+
+    @Override
+    public Future<Void> finish() {
+        if (pendingBytes == 0) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> done = Promise.promise();
+        waitingForAll.add(done);
+        return done.future();
+    }
+
+    @Override
+    public Future<Void> stop(Throwable cause) {
+        stopped = cause;
+        eachQueue(queue -> fail(queue.close(), cause));
+        return Future.succeededFuture();
+    }
+
+    private void enqueue(Outgoing record, TopicView topic, boolean mayBeNew) {
+        int partitions = topic.leaders().size();
+        int partition = record.partition != null ? record.partition : choose(record, partitions);
+        if (partition >= partitions && mayBeNew) {
+            brokers.forget(record.topic);
+            brokers.topic(record.topic, true)
+                    .onSuccess(newer -> enqueue(record, newer, false))
+                    .onFailure(cause -> fail(record, cause));
+            return;
+        }
+        if (partition < 0 || partition >= partitions) {
+            fail(
+                    record,
+                    new IllegalArgumentException(
+                            "%s has partitions 0 to %d, not %d".formatted(record.topic, partitions - 1, partition)));
+            return;
+        }
+        if (stopped != null) {
+            fail(record, stopped);
+            return;
+        }
+        PartitionQueue queue = queue(record.topic, partition, partitions);
+        queue.add(record);
+        if (queue.isIdle()) {
+            send(queue);
+        }
+    }
+
+    private PartitionQueue queue(String topic, int partition, int partitions) {
+        @Nullable PartitionQueue[] all = queues.get(topic);
+        if (all == null || all.length <= partition) {
+            all = all == null ? new PartitionQueue[partitions] : Arrays.copyOf(all, partitions);
+            queues.put(topic, all);
+        }
+        PartitionQueue queue = all[partition];
+        if (queue == null) {
+            queue = new PartitionQueue(new TopicPartition(topic, partition), options.maxBatchBytes());
+            all[partition] = queue;
+        }
+        return queue;
+    }
+
+    private void eachQueue(Consumer<PartitionQueue> what) {
+        for (@Nullable PartitionQueue[] all : queues.values()) {
+            Arrays.stream(all).filter(Objects::nonNull).forEach(what);
+        }
+    }
+
+    private int choose(Outgoing record, int partitions) {
+        if (record.key != null) {
+            return Utils.toPositive(Utils.murmur2(record.key)) % partitions;
+        }
+        Integer chosen = stickyPartitions.get(record.topic);
+        if (chosen == null) {
+            chosen = ThreadLocalRandom.current().nextInt(partitions);
+            stickyPartitions.put(record.topic, chosen);
+        }
+        return chosen;
+    }
+
+    /** Schedules a queue for sending, together with the others that become ready in this task. */
+    private void send(PartitionQueue queue) {
+        ready.add(queue);
+        if (!scheduled) {
+            scheduled = true;
+            vertx.runOnContext(go -> sendReady());
+        }
+    }
+
+    private void sendLater(PartitionQueue queue) {
+        vertx.setTimer(PAUSE_MS, again -> send(queue));
+    }
+
+    private void sendReady() {
+        scheduled = false;
+        if (stopped != null) {
+            return;
+        }
+        List<PartitionQueue> mine = ready.stream()
+                .limit(codec.type() == CompressionType.NONE ? ready.size() : COMPRESSED_PER_TURN)
+                .toList();
+        mine.forEach(ready::remove);
+        if (!ready.isEmpty()) {
+            scheduled = true;
+            vertx.setTimer(1, go -> sendReady()); // unlike runOnContext, a timer lets socket events run first
+        }
+        Map<Integer, Map<PartitionQueue, Batch>> byLeader = new HashMap<>();
+        Map<Integer, Integer> bytes = new HashMap<>();
+        for (PartitionQueue queue : mine) {
+            Batch batch = queue.next(
+                    System.currentTimeMillis() + options.deliveryTimeout().toMillis());
+            fail(queue.takeCancelled(), CANCELLED);
+            if (batch == null) {
+                if (queue.isIdle()) {
+                    identify(queue);
+                }
+                continue;
+            }
+            stickyPartitions.remove(queue.partition().topic(), queue.partition().partition());
+            Integer leader = brokers.leader(queue.partition());
+            if (System.currentTimeMillis() > batch.deadlineMs()) {
+                lose(queue, new TimeoutException("not confirmed in time by the leader of " + queue.partition()));
+            } else if (leader == null) {
+                queue.again();
+                brokers.topic(queue.partition().topic(), true).onComplete(known -> sendLater(queue));
+            } else if (leader < 0) {
+                retry(queue);
+            } else {
+                int size = size(batch);
+                if (bytes.merge(leader, size, Integer::sum) > REQUEST_BYTES && byLeader.containsKey(leader)) {
+                    send(leader, byLeader.remove(leader));
+                    bytes.put(leader, size);
+                }
+                byLeader.computeIfAbsent(leader, first -> new LinkedHashMap<>()).put(queue, batch);
+            }
+        }
+        byLeader.forEach(this::send);
+    }
+
+    private void identify(PartitionQueue queue) {
+        identities
+                .of(queue.partition())
+                .onSuccess(mine -> {
+                    if (!queue.hasIdentity()) {
+                        queue.identify(mine);
+                    }
+                    send(queue);
+                })
+                .onFailure(failure -> fail(queue.abandon(), failure));
+    }
+
+    /** Makes each partition register with the next transaction before its first batch. */
+    public void identifyAgain() {
+        eachQueue(PartitionQueue::identifyAgain);
+    }
+
+    private void send(int leader, Map<PartitionQueue, Batch> batches) {
+        List<ByteBuffer> used = new ArrayList<>(batches.size());
+        brokers.node(leader, Connections.PRODUCE)
+                .compose(connection -> {
+                    batches.keySet().forEach(PartitionQueue::sent);
+                    return connection.<ProduceResponseData>ask(
+                            request(batches, used),
+                            identities.transactionalId() == null ? PRODUCE_VERSION : TRANSACTIONAL_PRODUCE_VERSION);
+                })
+                .onSuccess(response -> {
+                    used.forEach(buffers::giveBack);
+                    if (stopped == null) {
+                        take(response, batches.keySet());
+                    }
+                })
+                .onFailure(failure -> batches.keySet().forEach(queue -> {
+                    if (stopped != null) {
+                        return;
+                    }
+                    if (Retries.isRetriable(failure)) {
+                        retry(queue);
+                    } else {
+                        lose(queue, failure);
+                    }
+                }));
+    }
+
+    /** @param used receives the pooled buffers of the request */
+    private ProduceRequestData request(Map<PartitionQueue, Batch> batches, List<ByteBuffer> used) {
+        ProduceRequestData request = new ProduceRequestData()
+                .setTransactionalId(identities.transactionalId())
+                .setAcks(ACKS_ALL)
+                .setTimeoutMs(Math.toIntExact(options.requestTimeout().toMillis()));
+        batches.forEach((queue, batch) -> {
+            TopicPartition partition = queue.partition();
+            TopicProduceData topic = request.topicData().find(partition.topic(), Uuid.ZERO_UUID);
+            if (topic == null) {
+                topic = new TopicProduceData().setName(partition.topic());
+                request.topicData().add(topic);
+            }
+            topic.partitionData()
+                    .add(new PartitionProduceData()
+                            .setIndex(partition.partition())
+                            .setRecords(encode(batch, used)));
+        });
+        return request;
+    }
+
+    private static int size(Batch batch) {
+        int bytes = BATCH_OVERHEAD_BYTES;
+        for (Outgoing record : batch.records()) {
+            bytes += record.sizeBytes;
+        }
+        return bytes;
+    }
+
+    private MemoryRecords encode(Batch batch, List<ByteBuffer> used) {
+        ByteBuffer buffer = buffers.take(size(batch));
+        used.add(buffer);
+        try (MemoryRecordsBuilder builder = MemoryRecords.builder(
+                buffer,
+                RecordBatch.CURRENT_MAGIC_VALUE,
+                codec,
+                TimestampType.CREATE_TIME,
+                0L,
+                RecordBatch.NO_TIMESTAMP,
+                batch.identity().producerId(),
+                batch.identity().epoch(),
+                batch.baseSequence(),
+                identities.transactionalId() != null,
+                RecordBatch.NO_PARTITION_LEADER_EPOCH)) {
+            for (Outgoing record : batch.records()) {
+                builder.append(record.timestampMs, record.key, record.value, record.headers);
+            }
+            return builder.build();
+        }
+    }
+
+    private void take(ProduceResponseData response, Set<PartitionQueue> batches) {
+        Map<TopicPartition, PartitionProduceResponse> results = new HashMap<>();
+        response.responses().forEach(topic -> topic.partitionResponses()
+                .forEach(result -> results.put(new TopicPartition(topic.name(), result.index()), result)));
+        for (PartitionQueue queue : batches) {
+            PartitionProduceResponse result = results.get(queue.partition());
+            if (result == null) {
+                retry(queue);
+            } else {
+                take(result, queue);
+            }
+        }
+    }
+
+    private void take(PartitionProduceResponse result, PartitionQueue queue) {
+        Errors error = Errors.forCode(result.errorCode());
+        switch (error) {
+            case NONE, DUPLICATE_SEQUENCE_NUMBER -> {
+                complete(queue.partition(), result, queue.written());
+                sendNext(queue);
+            }
+            case MESSAGE_TOO_LARGE -> {
+                if (!queue.split()) {
+                    fail(queue.refused(), error.exception(result.errorMessage()));
+                }
+                sendNext(queue);
+            }
+            case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH ->
+                lose(queue, error.exception(result.errorMessage()));
+            default -> {
+                if (Retries.isRetriable(error.exception())) {
+                    retry(queue);
+                } else {
+                    fail(queue.refused(), error.exception(result.errorMessage()));
+                    sendNext(queue);
+                }
+            }
+        }
+    }
+
+    /** Fails a batch whose outcome is unknown. Later records are written with a new identity. */
+    private void lose(PartitionQueue queue, Throwable cause) {
+        identities.renounce(cause);
+        fail(queue.lost(), cause);
+        sendNext(queue);
+    }
+
+    private void retry(PartitionQueue queue) {
+        queue.again();
+        brokers.forget(queue.partition().topic());
+        sendLater(queue);
+    }
+
+    private void sendNext(PartitionQueue queue) {
+        if (queue.isIdle()) {
+            send(queue);
+        }
+    }
+
+    private void complete(TopicPartition partition, PartitionProduceResponse result, List<Outgoing> records) {
+        for (int i = 0; i < records.size(); i++) {
+            Outgoing record = records.get(i);
+            Outgoing.Receipt receipt = record.takeReceipt();
+            if (receipt != null) {
+                release(record.sizeBytes);
+                receipt.written(new RecordMetadata(
+                        partition,
+                        result.baseOffset(),
+                        i,
+                        result.logAppendTimeMs() >= 0 ? result.logAppendTimeMs() : record.timestampMs,
+                        record.key == null ? -1 : record.key.length,
+                        record.value == null ? -1 : record.value.length));
+            }
+        }
+    }
+
+    private void fail(List<Outgoing> records, Throwable cause) {
+        records.forEach(record -> fail(record, cause));
+    }
+}

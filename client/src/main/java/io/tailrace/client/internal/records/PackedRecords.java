@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.records;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.CloseableIterator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that a broker sent for one partition, without aborted ones. They are decompressed on demand, so only the records
+ * that are read take their full size. Pure.
+ */
+public final class PackedRecords {
+
+    /** The assumed size when the caller asks for all records. */
+    private static final int LIKELY_BYTES = 256 << 10;
+
+    private final TopicPartition partition;
+    private final long endOffset;
+    private final Iterator<MutableRecordBatch> batches;
+
+    /** The aborted transactions that start after the current batch. */
+    private final PriorityQueue<AbortedTransaction> later =
+            new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
+
+    private final Set<Long> abortedProducers = new HashSet<>();
+    private long nextOffset;
+    private @Nullable MutableRecordBatch batch;
+    private RawRecords.@Nullable Origin origin;
+    private @Nullable CloseableIterator<Record> records;
+
+    /**
+     * @param offset the fetch offset; the first batch may start before it
+     * @param endOffset the exclusive end of the offsets to read
+     */
+    public PackedRecords(
+            TopicPartition partition,
+            long offset,
+            long endOffset,
+            MemoryRecords bytes,
+            List<AbortedTransaction> aborted) {
+        this.partition = partition;
+        this.endOffset = endOffset;
+        this.batches = bytes.batches().iterator();
+        this.nextOffset = offset;
+        later.addAll(aborted);
+    }
+
+    /** Returns the offset after the consumed records, markers and aborted batches. */
+    public long nextOffset() {
+        return nextOffset;
+    }
+
+    /**
+     * Decompresses records until they have this many bytes, or there are no more.
+     *
+     * @return the number of bytes added
+     * @throws CorruptRecordException if the next batch is corrupt; {@link #skip} continues after it
+     */
+    public int unpack(int bytes, List<RawRecords> into) {
+        int added = 0;
+        RawRecords last = null;
+        try {
+            while (added < bytes && hasMore()) {
+                if (records == null) {
+                    open(batches.next());
+                    last = last != null && last.origin().equals(origin) ? last : null;
+                } else if (records.hasNext()) {
+                    Record record = records.next();
+                    if (record.offset() >= nextOffset && record.offset() < endOffset && origin != null) {
+                        if (last == null) {
+                            last = new RawRecords(origin, new ArrayList<>(likely(bytes - added, record)));
+                            into.add(last);
+                        }
+                        last.all().add(record);
+                        added += record.sizeInBytes();
+                        nextOffset = record.offset() + 1;
+                    }
+                } else {
+                    endBatch();
+                }
+            }
+            return added;
+        } catch (RuntimeException damage) {
+            throw damaged(damage);
+        }
+    }
+
+    /** Estimates how many records of this batch fit, from the size of the first one. */
+    private int likely(int bytes, Record first) {
+        Integer all = batch == null ? null : batch.countOrNull();
+        return Math.min(all == null ? 1 : all, Math.min(bytes, LIKELY_BYTES) / first.sizeInBytes() + 1);
+    }
+
+    /** @throws CorruptRecordException if the remaining bytes are not a batch */
+    public boolean hasMore() {
+        try {
+            return nextOffset < endOffset && (records != null || batches.hasNext());
+        } catch (RuntimeException damage) {
+            throw damaged(damage);
+        }
+    }
+
+    private CorruptRecordException damaged(RuntimeException damage) {
+        return damage instanceof CorruptRecordException corrupt && corrupt.getCause() != null
+                ? corrupt
+                : new CorruptRecordException(
+                        "%s cannot be read at offset %d: %s".formatted(partition, nextOffset, damage.getMessage()),
+                        damage);
+    }
+
+    private void open(MutableRecordBatch next) {
+        batch = next;
+        next.ensureValid();
+        while (!later.isEmpty() && later.element().firstOffset() <= next.lastOffset()) {
+            abortedProducers.add(later.remove().producerId());
+        }
+        if (next.isControlBatch()) {
+            if (isAbort(next)) {
+                abortedProducers.remove(next.producerId());
+            }
+            endBatch();
+        } else if (next.isTransactional() && abortedProducers.contains(next.producerId())) {
+            endBatch();
+        } else {
+            origin = new RawRecords.Origin(
+                    partition,
+                    next.timestampType(),
+                    next.partitionLeaderEpoch() < 0 ? Optional.empty() : Optional.of(next.partitionLeaderEpoch()));
+            records = next.streamingIterator(BufferSupplier.NO_CACHING);
+        }
+    }
+
+    private void endBatch() {
+        close();
+        if (batch != null) {
+            nextOffset = Math.max(nextOffset, batch.nextOffset());
+            batch = null;
+        }
+    }
+
+    /**
+     * Skips the corrupt batch. Its own end offset is trusted only if no other batch follows.
+     *
+     * @return false if the offset at which to continue is unknown
+     */
+    public boolean skip() {
+        close();
+        if (batch == null) {
+            return false;
+        }
+        long end = batches.hasNext() ? nextOffset + 1 : batch.nextOffset();
+        batch = null;
+        boolean isFurther = end > nextOffset;
+        nextOffset = Math.max(nextOffset, end);
+        return isFurther;
+    }
+
+    /** Releases the decompressor. */
+    public void close() {
+        if (records != null) {
+            records.close();
+            records = null;
+        }
+    }
+
+    private static boolean isAbort(MutableRecordBatch batch) {
+        for (Record marker : batch) {
+            return ControlRecordType.parse(marker.key()) == ControlRecordType.ABORT;
+        }
+        return false;
+    }
+}

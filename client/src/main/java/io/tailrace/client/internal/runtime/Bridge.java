@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.runtime;
+
+import io.smallrye.mutiny.Uni;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.function.Supplier;
+
+/**
+ * Turns futures on the client's context into {@code Uni}s on the subscriber's context. Subscribers without a context get results
+ * on a separate one, so that their work delays no connection.
+ */
+public final class Bridge {
+
+    private final Context own;
+    private final Context forOthers;
+    private final Traces traces;
+
+    public Bridge(VertxInternals vertx) {
+        this.own = vertx.newLastingContext();
+        this.forOthers = vertx.newContext();
+        this.traces = new Traces(vertx);
+    }
+
+    /** Returns the client's context, to which connections and all protocol state are confined. */
+    public Context own() {
+        return own;
+    }
+
+    public Traces traces() {
+        return traces;
+    }
+
+    /** Returns the context on which the current caller gets its results. */
+    public Context caller() {
+        Context current = Vertx.currentContext();
+        return current == null ? forOthers : current;
+    }
+
+    /**
+     * Runs the work on the client's context for each subscription, and emits the result on the subscriber's context.
+     */
+    public <T> Uni<T> uni(Supplier<Future<T>> work) {
+        return Uni.createFrom().deferred(() -> uni(caller(), work));
+    }
+
+    public <T> Uni<T> uni(Context caller, Supplier<Future<T>> work) {
+        return Uni.createFrom()
+                .emitter(emitter -> own.runOnContext(go -> Future.succeededFuture()
+                        .compose(any -> work.get())
+                        .onComplete(done -> caller.runOnContext(back -> {
+                            if (done.succeeded()) {
+                                emitter.complete(done.result());
+                            } else {
+                                emitter.fail(done.cause());
+                            }
+                        }))));
+    }
+}

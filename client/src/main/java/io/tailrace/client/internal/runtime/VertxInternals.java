@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.tailrace.client.internal.runtime;
+
+import io.netty.buffer.ByteBuf;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.core.spi.tracing.VertxTracer;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The operations that the public API of Vert.x lacks. Vert.x 4 and 5 have them in different internal classes, and the
+ * client supports both.
+ */
+public interface VertxInternals {
+
+    /** Reports the requests to one broker to the Vert.x metrics. */
+    interface Requests {
+
+        /** Reports a request, and returns the handle to pass to {@link #responded} or {@link #lost}. */
+        @Nullable
+        Object sent(String api, int bytes);
+
+        void responded(@Nullable Object request, int bytes);
+
+        void lost(@Nullable Object request);
+
+        void close();
+    }
+
+    /** Creates an event-loop context. */
+    Context newContext();
+
+    /** Like {@link #newContext}, but Vert.x does not close the context's resources when it closes. */
+    Context newLastingContext();
+
+    /** Returns a context on the same event loop, with its own local data. */
+    Context duplicate(Context context);
+
+    /**
+     * Adds a hook that runs when the calling verticle is undeployed, or outside a verticle when Vert.x closes. Vert.x
+     * waits until the hook calls back.
+     *
+     * @return a task that removes the hook
+     */
+    Runnable beforeClose(Consumer<Runnable> hook);
+
+    /** Wraps the buffers for a write. With Vert.x 5 it does not copy them. */
+    Buffer buffer(ByteBuffer... pieces);
+
+    /** Passes the socket's input to the handler. Each buffer is valid only until the handler returns. */
+    void read(NetSocket socket, Consumer<ByteBuf> handler);
+
+    HttpClient newHttpClient(HttpClientOptions options);
+
+    /** Returns the metrics for a broker's requests, or null if metrics are disabled. */
+    @Nullable
+    Requests requestsTo(SocketAddress broker, String namespace);
+
+    /** Returns the tracer, or null if tracing is disabled. */
+    @Nullable
+    VertxTracer<?, ?> tracer();
+
+    static VertxInternals of(Vertx vertx) {
+        return Vertx4Internals.isThere() ? new Vertx4Internals(vertx) : new Vertx5Internals(vertx);
+    }
+}
