@@ -78,10 +78,8 @@ final class GroupReceiver<K, V> implements KafkaReceiver<K, V> {
             throw new IllegalArgumentException(
                     "receiveExactlyOnce takes what KafkaSender.transactionManager() returns, not " + transactions);
         }
-        Mono<Void> leftOpen = mine.begin()
-                .then(mine
-                        .commit()); // aborts a transaction that a previous instance left open, whose offsets would
-                                    // block the group
+        // Aborts a transaction that a previous instance left open, because its offsets would block the group.
+        Mono<Void> leftOpen = mine.begin().then(mine.commit());
         return leftOpen.thenMany(scheduled(deliveries(), prefetch))
                 .bufferTimeout(options.maxBatchSize(), LINGER, true)
                 .concatMap(

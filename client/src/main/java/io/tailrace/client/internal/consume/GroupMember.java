@@ -46,17 +46,13 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     private static final Logger log = LoggerFactory.getLogger("io.tailrace.client.GroupMember");
 
-    /**
-     * The backoff for partitions that cannot be read yet. It grows by this amount with each attempt, up to {@link
-     * #MANY} times.
-     */
+    /** The step by which the backoff grows for partitions that cannot be read yet. */
     private static final long PAUSE_MS = 100;
-
-    private static final int MAX_BACKOFF_STEPS = 10;
 
     /** How long a revoked partition waits for the records that the application is processing. */
     private static final Duration REVOKE_TIMEOUT = Duration.ofSeconds(10);
 
+    private static final int MAX_BACKOFF_STEPS = 10;
     private static final Duration FINAL_COMMIT_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -74,9 +70,6 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     /** The partitions that this member owned when the group removed it. After a long outage their offsets may have expired. */
     private final Map<TopicPartition, Owned> lostPartitions = new HashMap<>();
-
-    /** The holders that have paused each partition. */
-    private final Map<TopicPartition, Set<Object>> holders = new HashMap<>();
 
     private GroupProtocol protocol;
     private Map<TopicPartition, Uuid> target = Map.of();
@@ -415,7 +408,6 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         Map<TopicPartition, Long> from = new HashMap<>();
         taken.forEach((partition, mine) -> from.put(partition, mine.ledger().position()));
         reader.add(from);
-        taken.keySet().stream().filter(holders::containsKey).forEach(reader::pause);
         notifyListener();
     }
 
@@ -449,20 +441,14 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                 settings.group(), handle.epoch(), handle.memberId(), Optional.ofNullable(handle.instanceId()));
     }
 
-    /** Pauses the partition until all its holders have released it. */
     @Override
     public void hold(TopicPartition partition, Object holder) {
-        holders.computeIfAbsent(partition, first -> new HashSet<>()).add(holder);
-        reader.pause(partition);
+        reader.hold(partition, holder);
     }
 
     @Override
     public void release(TopicPartition partition, Object holder) {
-        Set<Object> all = holders.get(partition);
-        if (all != null && all.remove(holder) && all.isEmpty()) {
-            holders.remove(partition);
-            reader.resume(partition);
-        }
+        reader.release(partition, holder);
     }
 
     /** Continues at the offset with a new ledger, so that earlier deliveries can no longer be acknowledged. */
@@ -517,21 +503,13 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                 brokers.withRetries(FINAL_COMMIT_TIMEOUT, () -> commits.commit(ledgers, protocol.handle())));
     }
 
-    /**
-     * Commits offsets as part of a transaction. The caller runs on the context of the transaction's client, which may
-     * differ from this member's.
-     */
+    /** Commits offsets in a transaction. It completes on the caller's context, which may belong to another client. */
     public Future<Void> commitIn(
             String transactionalId, Identity writer, Map<TopicPartition, Long> positions, Runnable check) {
-        Context caller = bridge.caller();
-        Promise<Void> done = Promise.promise();
-        bridge.own().runOnContext(here -> Future.succeededFuture()
-                .compose(any -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
-                    check.run();
-                    return commits.commit(transactionalId, writer, positions, protocol.handle());
-                }))
-                .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
-        return done.future();
+        return bridge.call(() -> brokers.withRetries(REVOKE_TIMEOUT, () -> {
+            check.run();
+            return commits.commit(transactionalId, writer, positions, protocol.handle());
+        }));
     }
 
     public String groupId() {

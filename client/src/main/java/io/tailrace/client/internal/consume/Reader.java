@@ -12,6 +12,8 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +38,10 @@ public final class Reader implements Lifecycle.Part, Steerable {
     /** Ordered for fairness: a partition moves to the end when it returns records. */
     private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
 
-    private final FetchBuffer arrived = new FetchBuffer();
+    /** The holders that have paused each partition. A hold outlasts seeks and reassignments. */
+    private final Map<TopicPartition, Set<Object>> holders = new HashMap<>();
 
+    private final FetchBuffer arrived = new FetchBuffer();
     private final Fetcher fetcher;
     private final Predicate<KafkaException> skips;
     private final PendingPoll<List<RawRecords>> poll = new PendingPoll<>();
@@ -56,6 +60,7 @@ public final class Reader implements Lifecycle.Part, Steerable {
         from.forEach(
                 (partition, offset) -> cursors.put(partition, new PartitionCursor(partition, offset, Long.MAX_VALUE)));
         fetcher.fetch();
+        from.keySet().stream().filter(holders::containsKey).forEach(this::pause);
     }
 
     /** Reads all partitions of a topic, including those that are added later. */
@@ -93,15 +98,14 @@ public final class Reader implements Lifecycle.Part, Steerable {
         return cursor == null ? -1 : cursor.offset;
     }
 
-    /** Stops delivering one partition until {@link #resume}. */
-    void pause(TopicPartition partition) {
+    private void pause(TopicPartition partition) {
         PartitionCursor cursor = cursors.get(partition);
         if (cursor != null) {
             cursor.isPaused = true;
         }
     }
 
-    void resume(TopicPartition partition) {
+    private void resume(TopicPartition partition) {
         PartitionCursor cursor = cursors.get(partition);
         if (cursor != null && cursor.isPaused) {
             cursor.isPaused = false;
@@ -116,24 +120,26 @@ public final class Reader implements Lifecycle.Part, Steerable {
         return Set.copyOf(cursors.keySet());
     }
 
+    /** Stops delivering the partition until all its holders have released it. */
     @Override
     public void hold(TopicPartition partition, Object holder) {
+        holders.computeIfAbsent(partition, first -> new HashSet<>()).add(holder);
         pause(partition);
     }
 
     @Override
     public void release(TopicPartition partition, Object holder) {
-        resume(partition);
+        Set<Object> all = holders.get(partition);
+        if (all != null && all.remove(holder) && all.isEmpty()) {
+            holders.remove(partition);
+            resume(partition);
+        }
     }
 
     @Override
     public void seek(TopicPartition partition, long offset) {
-        PartitionCursor before = cursors.get(partition);
         remove(List.of(partition));
         add(Map.of(partition, offset));
-        if (before != null && before.isPaused) {
-            pause(partition);
-        }
     }
 
     // Closing

@@ -4,6 +4,7 @@ package io.tailrace.client.internal.runtime;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.function.Supplier;
 
@@ -56,5 +57,15 @@ public final class Bridge {
                                 emitter.fail(done.cause());
                             }
                         }))));
+    }
+
+    /** Like {@link #uni(Supplier)}, but starts the work at once. */
+    public <T> Future<T> call(Supplier<Future<T>> work) {
+        Context caller = caller();
+        Promise<T> done = Promise.promise();
+        own.runOnContext(go -> Future.succeededFuture()
+                .compose(any -> work.get())
+                .onComplete(outcome -> caller.runOnContext(back -> done.handle(outcome))));
+        return done.future();
     }
 }
