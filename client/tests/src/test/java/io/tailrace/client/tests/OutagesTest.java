@@ -9,6 +9,9 @@ import static io.tailrace.client.RecordFormat.strings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.smallrye.mutiny.Uni;
@@ -41,6 +44,7 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** The meters of failure rules, and outages of the services on the HTTP port. */
 class OutagesTest extends InMemoryFixture {
@@ -91,6 +95,37 @@ class OutagesTest extends InMemoryFixture {
         assertThat(List.of(count("retries"), count("dead.letters"), count("skipped")))
                 .containsExactly(7.0, 1.0, 1.0);
         assertThat(values(dead)).containsExactly("bad");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"records", "batches", "transactions"})
+    void retriesAndDeadLettersAreLoggedWithTheirPosition(String mode) {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.getFormattedMessage().startsWith("group " + group + ": offset")) {
+                    lines.add(event.getFormattedMessage());
+                }
+            }
+        };
+        appender.start();
+        Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.client");
+        logger.addAppender(appender);
+        try {
+            write("pen");
+            run(process(mode, value -> Uni.createFrom().failure(new ConnectException("database")))
+                    .onFailure(retry(1, Duration.ofMillis(1)).then(deadLetter(dead))));
+            await(() -> lines.size() >= 2);
+        } finally {
+            logger.detachAppender(appender);
+        }
+
+        String position = "group " + group + ": offset 0 of " + orders + "-0 ";
+        assertThat(lines)
+                .containsExactly(
+                        position + "has failed and is retried in 1 ms: java.net.ConnectException: database",
+                        position + "goes to the dead letter topic " + dead + ": java.net.ConnectException: database");
     }
 
     @ParameterizedTest
