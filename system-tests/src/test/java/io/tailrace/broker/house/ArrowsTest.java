@@ -176,7 +176,11 @@ final class ArrowsTest {
     void clientHandsNoPromiseToAFuture() {
         check(noClasses()
                 .that()
-                .resideInAnyPackage("io.tailrace.client", "io.tailrace.client.messaging", "io.tailrace.client.reactor")
+                .resideInAnyPackage(
+                        "io.tailrace.client",
+                        "io.tailrace.client.internal..",
+                        "io.tailrace.client.messaging",
+                        "io.tailrace.client.reactor")
                 .should()
                 .callMethod(Future.class, "onComplete", Completable.class));
     }
