@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tailrace-client-reactor</artifactId>
   <name>Tailrace client for Reactor</name>
-  <description>The reactive client with the shape of Reactor Kafka.</description>
+  <description>The API of Reactor Kafka on the reactive client.</description>
 
   <properties>
     <java.release>${library.java.release}</java.release>
@@ -24,7 +24,7 @@
     <dependency><groupId>io.smallrye.reactive</groupId><artifactId>mutiny</artifactId></dependency>
     <dependency><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- What programs come from: ReactorKafkaProgramsTest compiles their lines with both -->
+    <!-- ReactorKafkaProgramsTest compiles the same programs against this library and ours -->
     <dependency><groupId>io.projectreactor.kafka</groupId><artifactId>reactor-kafka</artifactId><version>1.3.25</version><scope>test</scope><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
   </dependencies>
 

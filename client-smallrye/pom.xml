@@ -17,7 +17,7 @@
     <java.release>${library.java.release}</java.release>
   </properties>
 
-  <!-- What an application with SmallRye's connector for Kafka has anyway is provided. -->
+  <!-- The provided libraries come with SmallRye's Kafka connector, which the application already has. -->
   <dependencies>
     <dependency><groupId>io.tailrace</groupId><artifactId>tailrace-client</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>provided</scope></dependency>

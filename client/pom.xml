@@ -15,7 +15,7 @@
 
   <properties>
     <java.release>${library.java.release}</java.release>
-    <!-- Whether the jar holds what it needs of that module, so that nobody else has to have it -->
+    <!-- True if the jar includes the classes of tailrace-protocol, so that applications do not need that module -->
     <protocol.packed>false</protocol.packed>
   </properties>
 
@@ -65,7 +65,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
           </plugin>
           <plugin>
-            <!-- As it was compiled, for the broker -->
+            <!-- The jar without shading, for the broker -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-jar-plugin</artifactId>
             <executions>
@@ -124,7 +124,7 @@
                 </filter>
               </filters>
               <transformers>
-                <!-- As it was compiled: it speaks of an application's own kafka-clients, not of what is packed here. -->
+                <!-- Not relocated, because its CompressionType must be that of the application's kafka-clients. -->
                 <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                   <resource>io/tailrace/client/ClientOptions.class</resource>
                   <file>${project.build.outputDirectory}/io/tailrace/client/ClientOptions.class</file>

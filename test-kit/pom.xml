@@ -15,7 +15,7 @@
 
   <properties>
     <java.release>${library.java.release}</java.release>
-    <!-- Whether the jar holds what it needs of the broker, so that no application has to have it -->
+    <!-- True if the jar includes the broker's classes, so that applications do not need those modules -->
     <broker.packed>false</broker.packed>
   </properties>
 

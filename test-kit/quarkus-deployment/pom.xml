@@ -12,7 +12,7 @@
   </parent>
   <artifactId>tailrace-quarkus-deployment</artifactId>
   <name>Tailrace Dev Service for Quarkus: build steps</name>
-  <description>What Quarkus runs when it builds an application. Quarkus finds it by itself.</description>
+  <description>The build steps of the Dev Service. Quarkus resolves this artifact automatically.</description>
 
   <properties>
     <java.release>${library.java.release}</java.release>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Tests of applications: {@link io.tailrace.testing.InMemoryBroker} for unit tests, and {@link
+ * Brokers for the tests of applications: {@link io.tailrace.testing.InMemoryBroker} for unit tests, and {@link
  * io.tailrace.testing.RunningNode} for tests with a real node.
  */
 @NullMarked

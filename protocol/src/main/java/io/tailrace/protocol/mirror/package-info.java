@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** How commands and the console talk to the mirror of a cluster. */
+/** The protocol by which commands and the console control the mirror of a cluster. */
 @NullMarked
 package io.tailrace.protocol.mirror;
 
