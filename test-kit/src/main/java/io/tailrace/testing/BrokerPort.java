@@ -51,7 +51,7 @@ final class BrokerPort {
         try {
             this.server = new ServerSocket(0, 0, InetAddress.getByName(HOST));
         } catch (IOException e) {
-            throw new UncheckedIOException("the in-memory broker gets no port on " + HOST, e);
+            throw new UncheckedIOException("the in-memory broker cannot bind a port on " + HOST, e);
         }
         DaemonThreads.start("in-memory-broker", this::accept);
     }
@@ -102,7 +102,7 @@ final class BrokerPort {
         } catch (IOException | DisconnectException | MalformedFrameException e) {
             LOG.debug("a connection to the in-memory broker has ended", e);
         } catch (RuntimeException e) {
-            LOG.error("the in-memory broker could not answer a request, and closes the connection", e);
+            LOG.error("the in-memory broker could not handle a request, and closes the connection", e);
         } finally {
             close(socket);
         }
@@ -115,7 +115,7 @@ final class BrokerPort {
             if (head.api() == ApiKeys.API_VERSIONS) {
                 return response(head, apis.versions(Errors.UNSUPPORTED_VERSION), (short) 0);
             }
-            LOG.warn("the in-memory broker does not have {} in version {}", head.api(), head.version());
+            LOG.warn("the in-memory broker does not support {} in version {}", head.api(), head.version());
             throw new MalformedFrameException("no " + head.api() + " in version " + head.version());
         }
         ApiMessage request = RequestBody.read(head, reader).data();

@@ -54,7 +54,7 @@ final class WebPort {
         try {
             server = HttpServer.create(new InetSocketAddress(host, 0), 0);
         } catch (IOException e) {
-            throw new UncheckedIOException("the in-memory broker gets no HTTP port on " + host, e);
+            throw new UncheckedIOException("the in-memory broker cannot bind an HTTP port on " + host, e);
         }
         server.createContext("/", this::serve);
         server.start();
@@ -109,7 +109,7 @@ final class WebPort {
                     "unsupported",
                     "the in-memory registry needs io.tailrace:tailrace-schemas on the class path: " + missing);
         } catch (RuntimeException e) {
-            LOG.error("the in-memory broker could not answer {} {}", request.method(), request.path(), e);
+            LOG.error("the in-memory broker could not handle {} {}", request.method(), request.path(), e);
             return error(500, "unknown", e.toString());
         }
     }

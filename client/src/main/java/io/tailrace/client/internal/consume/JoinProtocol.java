@@ -255,7 +255,7 @@ final class JoinProtocol implements GroupProtocol {
             case INCONSISTENT_GROUP_PROTOCOL -> {
                 if (isEager) {
                     member.shouldRetry(refusal.error.exception("the members of group " + group
-                            + " use a partition assignor that this client does not" + " know"));
+                            + " use a partition assignor that this client does not support"));
                 } else {
                     isEager = true;
                     join();
