@@ -426,6 +426,8 @@
           <configuration>
             <doclint>all,-missing</doclint>
             <quiet>true</quiet>
+            <!-- The libraries are compiled on the class path. With a module name, the plugin would switch to the module path. -->
+            <legacyMode>true</legacyMode>
             <excludePackageNames>*.internal.*</excludePackageNames>
             <notimestamp>true</notimestamp>
             <!-- Builds without a network -->
