@@ -80,6 +80,7 @@ final class TidyTest {
     void everyPackageSaysWhatItIsFor() {
         Set<String> packages = SOURCES.stream()
                 .filter(MAIN)
+                .filter(source -> !source.path().endsWith("/module-info.java")) // it is in no package
                 .map(source -> source.path().substring(0, source.path().lastIndexOf('/')))
                 .collect(Collectors.toCollection(TreeSet::new));
         Set<String> paths = SOURCES.stream().map(Source::path).collect(Collectors.toSet());
@@ -184,11 +185,12 @@ final class TidyTest {
         return true;
     }
 
-    /** Commands talk to a terminal. */
+    /** Commands and example programs talk to a terminal. */
     private static boolean terminal(Source source) {
         return source.isIn(
                 "cli/src/main/java/io/tailrace/client/cli/",
                 "cli/src/main/java/io/tailrace/client/bench/",
+                "examples/java/src/main/",
                 "verticles/src/main/java/io/tailrace/broker/Main",
                 "verticles/src/main/java/io/tailrace/broker/command/",
                 "verticles/src/main/java/io/tailrace/broker/kafkatools/");
