@@ -112,6 +112,8 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: TAILRACE_LISTENERS, value: "{{ $listener }}://0.0.0.0:9092{{ if .isExternal }},EXTERNAL://0.0.0.0:9094{{ end }}" }
 - { name: TAILRACE_HTTP_HOST, value: "0.0.0.0" }
+{{- /* The start script replaces it. Commands that read the configuration need one too, such as "tailrace restore --list". */}}
+- { name: TAILRACE_CLUSTER_LISTENER, value: "0.0.0.0:9192" }
 - { name: TAILRACE_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, value: "{{ $name }}:9192" }
 - { name: TAILRACE_CLUSTER_BEGIN_NODES, valueFrom: { configMapKeyRef: { name: {{ $name }}-founders, key: nodes } } }
 - { name: TAILRACE_CLUSTER_SECRET_FILE, value: /etc/tailrace/cluster-secret }
