@@ -46,6 +46,21 @@ class SimulationTest {
         assertThat(report.counts()).containsKeys("commits", "offset commits", "transactions of protocol 2");
     }
 
+    /** Each seed showed its fault when that was fixed. A change that reorders tasks gives it another trace. */
+    @ParameterizedTest(name = "{1}")
+    @CsvSource({
+        "41, a transaction of protocol 1 stays open after a new epoch on the same coordinator",
+        "52, a transaction of protocol 2 stays open after a new epoch on the same coordinator",
+        "46, a crash loses the index entry of an aborted transaction",
+    })
+    void passesASeedThatOnceFailed(long seed, String fault) {
+        Report report = SIMULATOR.run(Scenario.of(seed), directory);
+
+        assertThat(report.violations())
+                .as(() -> fault + "? " + describe(report))
+                .isEmpty();
+    }
+
     /** A second class loader gives all objects other identity hashes, and starts with fresh static fields. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {2, 5, 9})
