@@ -37,8 +37,10 @@ public final class PendingAnswers {
      */
     public Future<Void> settled(Context context) {
         Promise<Void> settled = Promise.promise();
+        // A reply that is handled before the check may queue another task behind it.
+        boolean wasIdle = pending.isEmpty();
         context.runOnContext(afterQueuedTasks -> {
-            if (pending.isEmpty()) {
+            if (wasIdle && pending.isEmpty()) {
                 settled.complete();
             } else {
                 Future.join(List.copyOf(pending))

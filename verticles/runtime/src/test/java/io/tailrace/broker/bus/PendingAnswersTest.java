@@ -3,6 +3,7 @@ package io.tailrace.broker.bus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -41,6 +43,22 @@ final class PendingAnswersTest {
         done(gone);
 
         assertThat(asker.heard).containsExactly("answer 0", "answer 1", "answer 2", "a last task");
+    }
+
+    @Test
+    void waitsForATaskOfAnAnswerThatWasAlreadyQueued(Vertx vertx) throws Exception {
+        Context context = vertx.getOrCreateContext();
+        Promise<Boolean> ranBeforeTheEnd = Promise.promise();
+        context.runOnContext(start -> {
+            PendingAnswers pending = new PendingAnswers();
+            AtomicBoolean hasRun = new AtomicBoolean();
+            Promise<Void> answer = Promise.promise();
+            pending.await(answer.future()).onComplete(given -> context.runOnContext(last -> hasRun.set(true)));
+            context.runOnContext(queued -> answer.complete());
+            pending.settled(context).map(settled -> hasRun.get()).onComplete(ranBeforeTheEnd);
+        });
+
+        assertThat(done(ranBeforeTheEnd.future())).isTrue();
     }
 
     @Test
