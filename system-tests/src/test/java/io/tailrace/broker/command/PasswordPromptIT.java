@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a command on a pseudo-terminal, which {@code script} of util-linux provides. */
 @EnabledOnOs(OS.LINUX)
+@Tag("cluster")
 final class PasswordPromptIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(180);
