@@ -27,18 +27,6 @@ retry 120 set_admin "$@"
 {{- else }}
 retry 120 bin/tailrace nodes "$@"
 {{- end }}
-{{- range $name, $topic := .Values.topics }}
-{{- $settings := list }}
-{{- with ($topic).partitions }}{{ $settings = append $settings (printf "-p %d" (int .)) }}{{ end }}
-{{- range $key, $value := ($topic).config }}
-{{- $text := ternary (join "," $value) (include "tailrace.text" $value) (kindIs "slice" $value) }}
-{{- $settings = append $settings (print "-c " (include "tailrace.word" (print $key "=" $text))) }}
-{{- end }}
-retry 6 bin/tailrace topics create {{ $name }} --if-not-exists {{ with ($topic).replicas }}-r {{ int . }} {{ end }}{{ join " " $settings }} "$@"
-{{- with $settings }}
-retry 6 bin/tailrace topics alter {{ $name }} {{ join " " . }} "$@"
-{{- end }}
-{{- end }}
 {{- range $index, $name := keys (.Values.users | default dict) | sortAlpha }}
 retry 6 set_user {{ $name }} PASSWORD_{{ $index }} "$@"
 {{- range (get $.Values.users $name).allow }}
@@ -47,6 +35,29 @@ retry 6 bin/tailrace rules allow {{ $name }} {{ join " " .operations }}
 {{- with .group }} --group {{ include "tailrace.word" . }}{{ end }}
 {{- with .transactionalId }} --transactional-id {{ include "tailrace.word" . }}{{ end }}
 {{- if .cluster }} --cluster{{ end }} "$@"
+{{- end }}
+{{- end }}
+{{- /* Each command starts a JVM. So topics with equal settings are created together, and a new topic is not altered. */}}
+{{- $groups := dict }}
+{{- range $name, $topic := .Values.topics }}
+{{- $settings := list }}
+{{- with ($topic).partitions }}{{ $settings = append $settings (printf "-p %d" (int .)) }}{{ end }}
+{{- range $key, $value := ($topic).config }}
+{{- $text := ternary (join "," $value) (include "tailrace.text" $value) (kindIs "slice" $value) }}
+{{- $settings = append $settings (print "-c " (include "tailrace.word" (print $key "=" $text))) }}
+{{- end }}
+{{- $key := list ($topic).replicas $settings | toJson }}
+{{- $group := get $groups $key | default (dict "names" list "replicas" ($topic).replicas "settings" (join " " $settings)) }}
+{{- $_ := set $groups $key (set $group "names" (append $group.names $name)) }}
+{{- end }}
+{{- range $group := $groups }}
+created=$(retry 6 bin/tailrace topics create {{ join " " .names }} --if-not-exists --json {{ with .replicas }}-r {{ int . }} {{ end }}{{ .settings }} "$@") || exit
+echo "$created"
+{{- if .settings }}
+for topic in {{ join " " .names }}; do
+  echo "$created" | grep -F "\"topic\":\"$topic\"" | grep -q '"created":true' ||
+    retry 6 bin/tailrace topics alter "$topic" {{ .settings }} "$@"
+done
 {{- end }}
 {{- end }}
 {{- end }}
