@@ -22,6 +22,8 @@ final class FailureLog {
     /** An outage fails every record, so most retries are only counted. */
     private static final long RETRY_LINE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private static final int MAX_CAUSES = 32;
+
     private final String group;
     private final List<Listener> listeners;
     private long nextRetryLineNanos = System.nanoTime();
@@ -43,7 +45,7 @@ final class FailureLog {
                     record.offset(),
                     record.topicPartition(),
                     letter.topic(),
-                    failure.toString());
+                    describe(failure));
         } else if (step instanceof OnFailure.Skip) {
             log.warn("offset {} of {} is skipped", record.offset(), record.topicPartition(), failure);
         }
@@ -62,8 +64,17 @@ final class FailureLog {
                 record.topicPartition(),
                 retry.pause().toMillis(),
                 unloggedRetries == 0 ? "" : " (" + unloggedRetries + " more retries since the last line)",
-                failure.toString());
+                describe(failure));
         unloggedRetries = 0;
         nextRetryLineNanos = now + RETRY_LINE_INTERVAL_NANOS;
+    }
+
+    /** Adds the root cause, which is often the exception that a rule has matched. */
+    private static String describe(Throwable failure) {
+        Throwable root = failure;
+        for (int i = 0; i < MAX_CAUSES && root.getCause() != null; i++) {
+            root = root.getCause();
+        }
+        return root.equals(failure) ? failure.toString() : failure + ", caused by " + root;
     }
 }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -126,6 +127,14 @@ public final class TailraceClient {
      */
     public Uni<ClientHealth> health() {
         return bridge.uni(() -> new HealthCheck(vertx, brokers, lifecycle).run());
+    }
+
+    /**
+     * Returns the groups that a stream of this client is still trying to join, or to rejoin. Such a stream has no
+     * partitions, so {@link #health} reports no lag for it.
+     */
+    public Uni<Set<String>> unjoinedGroups() {
+        return bridge.uni(() -> Future.succeededFuture(lifecycle.unjoinedGroups()));
     }
 
     /** Reports the health now and after each period. After the client has closed, a last report has no partitions. The watcher runs on the client's context. */

@@ -171,10 +171,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         return leaveNow().transform(any -> reader.stopWithVertx(cause));
     }
 
-    /**
-     * Leaves without waiting for the response to the final commit. Brokers handle the requests of a connection in
-     * order, so the commit comes first.
-     */
+    /** Leaves right behind the final commit, which brokers handle first because it is on the same connection. */
     private Future<?> leaveNow() {
         Future<Void> leaving = leave();
         Future<Void> leaveSent = leaving.isComplete() ? leaving : protocol.leave();
@@ -222,6 +219,11 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
                 .toList();
     }
 
+    @Override
+    public @Nullable String unjoinedGroup() {
+        return settings.partitions().isEmpty() && protocol.handle().epoch() <= 0 ? settings.group() : null;
+    }
+
     // Events of the group protocol
 
     @Override
@@ -250,7 +252,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
         if (isTaken && !hasWarnedOfOther) {
             hasWarnedOfOther = true;
             log.warn(
-                    "group {} has a member {} that has not left; this one joins when that member leaves or times out",
+                    "group {} has a member {} that has not left; waiting until its session ends, by default after 45 s",
                     settings.group(),
                     settings.instanceId());
         }
@@ -293,9 +295,7 @@ public final class GroupMember implements Lifecycle.Part, GroupProtocol.Member, 
 
     // Reconciliation
 
-    /**
-     * Moves the owned partitions towards the target assignment. It revokes partitions first, and then starts new ones.
-     */
+    /** Moves the owned partitions towards the target assignment. It revokes first, and then starts new ones. */
     private void reconcile() {
         if (isReconciling || isEnding) {
             return;

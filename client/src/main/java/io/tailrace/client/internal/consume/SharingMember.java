@@ -72,6 +72,11 @@ public final class SharingMember implements Lifecycle.Part {
 
     // Membership
 
+    @Override
+    public @Nullable String unjoinedGroup() {
+        return epoch == 0 ? group : null;
+    }
+
     public void join() {
         scheduleHeartbeat(1);
     }

@@ -12,9 +12,11 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,11 @@ public final class Lifecycle {
         /** Returns the partitions that this part reads. Their lag is unknown, because it needs a request. */
         default List<Reading> reading() {
             return List.of();
+        }
+
+        /** Returns the group that this part is trying to join, or null. */
+        default @Nullable String unjoinedGroup() {
+            return null;
         }
     }
 
@@ -177,5 +184,12 @@ public final class Lifecycle {
 
     private static Future<Void> all(Set<Part> parts, Function<Part, Future<Void>> end) {
         return Future.join(List.copyOf(parts).stream().map(end).toList()).mapEmpty();
+    }
+
+    public Set<String> unjoinedGroups() {
+        return streams.stream()
+                .map(Part::unjoinedGroup)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toUnmodifiableSet());
     }
 }

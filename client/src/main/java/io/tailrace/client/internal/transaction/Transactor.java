@@ -41,8 +41,9 @@ public final class Transactor implements Lifecycle.Part {
         private final Promise<Void> overdue = Promise.promise();
         private final long timer = vertx.setTimer(
                 timeout.toMillis(),
-                late -> overdue.fail(new TimeoutException("the transaction is aborted: it took more than "
-                        + timeout.toMillis() + " ms; withTransactions allows another time")));
+                late -> overdue.fail(
+                        new TimeoutException("the transaction is aborted: it took more than " + timeout.toMillis()
+                                + " ms. If the brokers are reachable, raise the timeout of withTransactions")));
         private volatile Phase phase = Phase.OPEN;
         private volatile @Nullable Throwable failure;
 

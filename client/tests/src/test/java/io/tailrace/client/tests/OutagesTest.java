@@ -19,10 +19,12 @@ import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.tailrace.client.ClientMeters;
 import io.tailrace.client.ClientOptions;
 import io.tailrace.client.ClientSecurity;
+import io.tailrace.client.Membership;
 import io.tailrace.client.Processing;
 import io.tailrace.client.Start;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.schemas.client.AvroRecords;
+import io.tailrace.schemas.client.RegistryErrorException;
 import io.tailrace.schemas.client.RegistryOptions;
 import io.tailrace.schemas.client.SchemaRegistryClient;
 import io.vertx.core.Handler;
@@ -114,7 +116,8 @@ class OutagesTest extends InMemoryFixture {
         logger.addAppender(appender);
         try {
             write("pen");
-            run(process(mode, value -> Uni.createFrom().failure(new ConnectException("database")))
+            run(process(mode, value -> Uni.createFrom()
+                            .failure(new IllegalStateException("db", new ConnectException("down"))))
                     .onFailure(retry(1, Duration.ofMillis(1)).then(deadLetter(dead))));
             await(() -> lines.size() >= 2);
         } finally {
@@ -122,10 +125,11 @@ class OutagesTest extends InMemoryFixture {
         }
 
         String position = "group " + group + ": offset 0 of " + orders + "-0 ";
+        String cause = ": java.lang.IllegalStateException: db, caused by java.net.ConnectException: down";
         assertThat(lines)
                 .containsExactly(
-                        position + "has failed and is retried in 1 ms: java.net.ConnectException: database",
-                        position + "goes to the dead letter topic " + dead + ": java.net.ConnectException: database");
+                        position + "has failed and is retried in 1 ms" + cause,
+                        position + "goes to the dead letter topic " + dead + cause);
     }
 
     @ParameterizedTest
@@ -143,6 +147,40 @@ class OutagesTest extends InMemoryFixture {
         awaitCommitted(1);
         assertThat(seen).containsExactly("decoded pen");
         assertThat(List.of(count("retries"), count("dead.letters"))).containsExactly(2.0, 0.0);
+    }
+
+    @Test
+    void aMemberThatWaitsForItsPredecessorIsReported() {
+        write("pen");
+        Membership membership = Membership.of(group, orders).as("worker-1");
+        TailraceClient predecessor = TailraceClient.create(vertx, ClientOptions.of(address()));
+        run(predecessor.consumer(strings(), strings()).process(membership, order -> done()));
+        awaitCommitted(1);
+        assertThat(await(predecessor.unjoinedGroups())).isEmpty();
+
+        run(consumer.process(membership, order -> done()));
+        await(() -> await(client.unjoinedGroups()).contains(group));
+
+        await(predecessor.close(TIMEOUT));
+        await(() -> await(client.unjoinedGroups()).isEmpty());
+    }
+
+    @Test
+    void aSerializerWaitsForALateRegistryWithTheReadmesRetry() {
+        SchemaRegistryClient registry = SchemaRegistryClient.create(
+                vertx, RegistryOptions.of(broker.web()).withTimeout(Duration.ofSeconds(1)));
+        broker.setReachable(false);
+        AtomicInteger failures = new AtomicInteger();
+
+        await(AvroRecords.serializer(registry, orders + "-value", AvroOrder.class)
+                .onFailure()
+                .invoke(() -> broker.setReachable(failures.incrementAndGet() > 0))
+                .onFailure(cause -> cause instanceof RegistryErrorException error && error.isRetriable())
+                .retry()
+                .withBackOff(Duration.ofSeconds(1), Duration.ofSeconds(5))
+                .indefinitely());
+
+        assertThat(failures).hasPositiveValue();
     }
 
     @Test
