@@ -10,9 +10,15 @@ retry() {
   until "$@"; do
     attempts=$((attempts - 1))
     [ $attempts -gt 0 ] || exit 1
+    echo "Retrying in 5 s." >&2
     sleep 5
   done
 }
+{{- /* The Secrets are optional for Kubernetes, which would otherwise keep the pod waiting until Helm's timeout. */}}
+{{- range $index, $name := keys (.Values.users | default dict) | sortAlpha }}
+{{- $user := get $.Values.users $name }}
+: "${PASSWORD_{{ $index }}:?the Secret {{ $user.secret }} does not exist, or has no key {{ $user.key | default "password" }}}"
+{{- end }}
 {{- if (.Values.admin).secret }}
 set_admin() {
   bin/tailrace users "$@" -X sasl.mechanism=SCRAM-SHA-512 > /dev/null 2>&1 ||
@@ -73,7 +79,7 @@ done
 {{- end }}
 {{- range $index, $name := keys (.Values.users | default dict) | sortAlpha }}
 {{- $user := get $.Values.users $name }}
-{{- $source := dict "secretKeyRef" (dict "name" $user.secret "key" ($user.key | default "password")) }}
+{{- $source := dict "secretKeyRef" (dict "name" $user.secret "key" ($user.key | default "password") "optional" true) }}
 {{- $_ := set $job "env" (append $job.env (dict "name" (printf "PASSWORD_%d" $index) "valueFrom" $source)) }}
 {{- end }}
 {{ include "tailrace.job" (merge (dict "task" "setup" "hook" "post-install,post-upgrade" "script" (include "tailrace.setup" .)) $job) }}
