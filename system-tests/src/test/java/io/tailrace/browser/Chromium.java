@@ -161,6 +161,14 @@ final class Chromium implements AutoCloseable {
         driver.executeCdpCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", id));
     }
 
+    /** Takes the network away from the page, or gives it back. */
+    void offline(boolean isOffline) {
+        driver.executeCdpCommand("Network.enable", Map.of());
+        driver.executeCdpCommand(
+                "Network.emulateNetworkConditions",
+                Map.of("offline", isOffline, "latency", 0, "downloadThroughput", -1, "uploadThroughput", -1));
+    }
+
     /** As on a phone of that width. */
     void narrow(int width) {
         narrow(width, 844);

@@ -127,13 +127,23 @@ final class WebExamplesIT {
                 + "document.dispatchEvent(new Event('visibilitychange'))");
         browser.until("his new presence data", () -> browser.shows("Bob (away)"));
 
+        try {
+            other.offline(true);
+            other.until("that the network is gone", () -> other.shows("Reconnecting"));
+            browser.find("input").sendKeys("While you were away\n");
+            browser.until("her message", () -> browser.shows("While you were away"));
+        } finally {
+            other.offline(false);
+        }
+        other.until("what he missed", () -> other.shows("While you were away") && !other.shows("Reconnecting"));
+
         other.open(address);
         other.named("button", "Ann").click();
         other.named("button", "Log out everywhere").click();
         browser.until("that the revocation ends her first page", () -> browser.shows("You are logged out."));
         other.until("the same", () -> other.shows("You are logged out."));
         for (Chromium page : List.of(browser, other)) {
-            assertThat(page.complaints()).allMatch(line -> line.contains("revoked") || line.contains("401"));
+            assertThat(page.complaints()).allMatch(line -> line.matches("(?s).*(revoked|401|INTERNET_DISCONNECTED).*"));
         }
     }
 
