@@ -3,6 +3,7 @@ package io.tailrace.broker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -10,6 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
@@ -198,6 +200,9 @@ final class GatewayUsersIT {
         assertThat(send(sign(key, claims.replace("grants", "grant")), "topics", null)
                         .body())
                 .contains("at least one grant");
+        assertThat(send(sign(key, claims.replace("'jti':'1'", "'keys':['a']")), "topics", null)
+                        .body())
+                .contains("each grant has its own");
         assertThat(send(sign(key, claims.replace("" + (now + 600), now + "000")), "topics", null)
                         .body())
                 .contains("at most 86400 seconds");
@@ -224,6 +229,10 @@ final class GatewayUsersIT {
             assertThat(socket.next("err").getString("text")).contains("revoked");
             assertThat(socket.closeStatus()).isEqualTo(4401);
             assertThat(stream.body().toList()).as("the stream ends").isNotEmpty();
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(
+                            json(SHOP, "admin/pages", null).getInteger("connections"))
+                    .as("the ended stream is released, although its connection stays open")
+                    .isOne());
             say(bystander, "{'type':'ping'}");
             bystander.next("pong");
         }

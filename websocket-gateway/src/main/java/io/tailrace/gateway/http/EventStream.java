@@ -73,6 +73,7 @@ final class EventStream implements Outlet, Pulsed {
     /** Whether the stream ends after the pending output. */
     private boolean ending;
 
+    private boolean isClosed;
     private @Nullable Older older;
 
     EventStream(
@@ -123,6 +124,10 @@ final class EventStream implements Outlet, Pulsed {
     }
 
     private void onClosed() {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
         unwritten.clear();
         shared.pulse().remove(this);
         shared.loop().metrics().streams(-1);
@@ -195,7 +200,7 @@ final class EventStream implements Outlet, Pulsed {
 
     @Override
     public boolean isFull() {
-        return !unwritten.isEmpty() || response.writeQueueFull();
+        return isOver() || !unwritten.isEmpty() || response.writeQueueFull();
     }
 
     @Override
@@ -223,8 +228,14 @@ final class EventStream implements Outlet, Pulsed {
         if (!isOver()) {
             String last = unwritten.isEmpty() ? "retry: " + afterMs + "\n\n" : "";
             unwritten.clear();
-            response.end(last).onFailure(lost -> {});
+            end(last);
         }
+    }
+
+    /** A connection that is kept alive never calls the close handler. The clean-up runs later, as the caller may be the host. */
+    private void end(String last) {
+        response.end(last).onFailure(lost -> {});
+        shared.context().runOnContext(later -> onClosed());
     }
 
     /** Returns the id line, from which a client resumes after this event. */
@@ -266,7 +277,7 @@ final class EventStream implements Outlet, Pulsed {
             }
         }
         if (ending && unwritten.isEmpty() && !isOver()) {
-            response.end().onFailure(lost -> {});
+            end("");
         }
     }
 }

@@ -47,9 +47,6 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
             throw new BadFrameException(
                     "\"user\" does not go with \"name\" or \"grants\"; name an end user by \"name\"");
         }
-        if (fields.has("grants") && Stream.of("topics", "access", "keys").anyMatch(fields::has)) {
-            throw new BadFrameException("with \"grants\", each grant has its own \"topic\", \"access\" and \"keys\"");
-        }
         String name = fields.has("name") ? ClientFrames.name(fields.text("name")) : "";
         return new TokenWish(
                 fields.has("user") ? Optional.of(fields.text("user")) : Optional.empty(),
@@ -78,6 +75,9 @@ public record TokenWish(Optional<String> user, String name, List<Grant> grants, 
     }
 
     static List<Grant> grants(JsonFields fields) {
+        if (fields.has("grants") && Stream.of("topics", "access", "keys").anyMatch(fields::has)) {
+            throw new BadFrameException("with \"grants\", each grant has its own \"topic\", \"access\" and \"keys\"");
+        }
         List<Grant> grants = new ArrayList<>();
         for (Object entry : fields.list("grants")) {
             if (!(entry instanceof JsonObject object)) {
