@@ -133,6 +133,14 @@ function checkData(data) {
   if (new TextEncoder().encode(json).length > MAX_DATA_BYTES) throw new TailraceError('too-large', false, `the data has at most ${MAX_DATA_BYTES} bytes`);
 }
 
+function parseOrUndefined(json) {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
+
 function backoffMs(attempt) {
   return Math.random() * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** attempt);
 }
@@ -266,15 +274,18 @@ class Tailrace {
     let response = await this.#fetch(path, body, known ?? (await this.#getToken()));
     if (known && [401, 403].includes(response.status)) response = await this.#fetch(path, body, await this.#getToken());
     const { ok, status } = response;
-    const json = await response.json().catch(() => undefined);
+    const text = await response.text().catch(() => '');
+    const json = parseOrUndefined(text);
     if (ok && json) return json;
     if (json?.code) throw new TailraceError(json.code, json.retriable, json.text);
     const code = { 401: 'not-authorized', 403: 'not-authorized', 404: 'unsupported' }[status] ?? 'unavailable';
-    throw new TailraceError(code, code === 'unavailable', `no result for ${response.url || path}: status ${status}`);
+    throw new TailraceError(code, code === 'unavailable', `no result for ${response.url || path}: status ${status}${status === 401 && text ? `, ${text.trim().slice(0, 200)}` : ''}`);
   }
 
   /** Tries each known node, beginning with the current one. */
   async #fetch(path, body, token) {
+    // fetch would throw as it does without a network.
+    if (token && /[^ -~]/.test(String(token).trim())) return new Response('the token has characters that no token has; it may be an error page', { status: 401 });
     const headers = { ...(token && { authorization: `Bearer ${token}` }), ...(body && { 'content-type': 'application/json' }) };
     const request = { method: body ? 'POST' : 'GET', headers, body: body && JSON.stringify(body) };
     let reason;
@@ -522,7 +533,8 @@ class Tailrace {
     if (!blocked || typeof fetch !== 'function') return this.#lost(socket, undefined, trouble);
     const search = (this.#socket = { close() {} }); // blocks other connection attempts meanwhile
     try {
-      await fetch(new URL('../healthz', this.#here().replace(/^ws/, 'http')), { mode: 'no-cors', signal: AbortSignal.timeout(OPEN_MS) });
+      const { status } = await fetch(new URL('../healthz', this.#here().replace(/^ws/, 'http')), { mode: 'no-cors', signal: AbortSignal.timeout(OPEN_MS) });
+      if (status >= 500) return this.#lost(search, undefined, trouble); // a proxy responds for a node that is down
       const { EventSocket } = await import('./fallback.js');
       if (this.#socket !== search || !this.#busy()) return this.#lost(search);
       console.info('tailrace: no WebSocket gets through here; records come by server-sent events, and are sent by POST');
@@ -536,7 +548,9 @@ class Tailrace {
 
   async #getToken() {
     if (typeof this.#token !== 'function') return this.#token;
-    return (this.#lastToken = await this.#token());
+    const token = await this.#token();
+    if (token && typeof token !== 'string') throw new Error('the token function must return a string, such as the field "token" of POST /v1/tokens');
+    return (this.#lastToken = token ? token.trim() : token);
   }
 
   /**

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { connect } from '../../main/web/client.js';
 import { push, serverThat, until } from './mock-server.js';
 
 Math.random = () => 0; // no backoff
@@ -110,4 +111,21 @@ test('signals go both ways, and are dropped without a connection', async () => {
   sockets[0].onclose({ code: 1006 });
   assert.equal(room.send({ x: 3 }), false);
   client.close();
+});
+
+test('a proxy that responds for a stopped node does not cause the fallback', async (t) => {
+  const probes = t.mock.method(globalThis, 'fetch', async () => new Response('Bad Gateway', { status: 502 }));
+  const notices = t.mock.method(console, 'info', () => {});
+  let attempts = 0;
+  class Refused {
+    constructor() {
+      if (++attempts === 1) queueMicrotask(() => this.onclose({ code: 1006 }));
+    }
+    close() {}
+  }
+  const client = connect('ws://test/v1/socket', { WebSocket: Refused });
+  t.after(() => client.close());
+  client.subscribe('t').next();
+  await until(() => attempts === 2);
+  assert.deepEqual([probes.mock.callCount(), notices.mock.callCount()], [1, 0]);
 });

@@ -74,6 +74,24 @@ test('a list pages back to the first record of its key, also past those that its
   assert.deepEqual([shown(), view.hasOlder, view.partial, view.olderError], [numbers(0, 28), false, false, undefined]);
 });
 
+test('a history that is larger than the window arrives whole', async (t) => {
+  await createTopic('large', 2);
+  for (const value of numbers(0, 12)) await backend('topics/large/records', { key: 'room', value: `${value} ${'x'.repeat(800_000)}` });
+  const { client } = page(t, () => tokenFor('mira', [{ topic: 'large', keys: ['room'] }]));
+  const room = client.subscribe('large', { filter: { key: 'room' }, from: { last: 37 } });
+  for (const value of numbers(0, 12)) assert.equal(parseInt((await room.next()).value.value), value);
+  assert.deepEqual(await room.older(37), { records: [], more: false, partial: false });
+});
+
+test('a bad result of the token function is named', async (t) => {
+  await createTopic('tokens');
+  const token = await tokenFor('mira', [{ topic: 'tokens' }]);
+  await page(t, () => `${token}\n`).client.publish('tokens', 1);
+  await assert.rejects(page(t, () => ({ token })).client.publish('tokens', 1), /must return a string/);
+  await assert.rejects(page(t, () => 'wrong').client.get('tokens', 'a'), { code: 'not-authorized', message: /not one of this cluster/ });
+  await assert.rejects(page(t, () => '<html>\n502</html>').client.get('tokens', 'a'), { code: 'not-authorized', message: /error page/ });
+});
+
 test('a table has all keys, and get returns the current value of one', async (t) => {
   await createTopic('prices', 2);
   await backend('topics/prices/records', numbers(0, 250).map((value) => ({ key: `k${value}`, value })));
