@@ -117,8 +117,8 @@ final class HttpApi {
     }
 
     CommandException loginRequired(Response response) {
-        return new CommandException(name + " at " + response.url() + " requires a valid login: --login NAME, or -X "
-                + USER_INFO + "=NAME:PASSWORD");
+        return new CommandException(name + " at " + response.url() + " requires a valid login: -X " + USER_INFO
+                + "=NAME:PASSWORD, or --login NAME if the brokers use SASL");
     }
 
     /** Tries each URL in turn, and logs in if the server asks for it. */
