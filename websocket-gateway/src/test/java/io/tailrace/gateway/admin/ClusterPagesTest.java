@@ -23,7 +23,7 @@ final class ClusterPagesTest {
 
     @Test
     void trafficNamesAnOverloadOnlyWhileThereIsOne() {
-        assertThat(traffic(Optional.empty()).fieldNames()).containsExactly("intervalMs", "points");
+        assertThat(traffic(Optional.empty()).fieldNames()).containsExactly("node", "intervalMs", "points");
         assertThat(traffic(Optional.of(new Traffic.Overload("cpu", "its CPU is fully used")))
                         .getJsonObject("overload"))
                 .isEqualTo(JsonObject.of("cause", "cpu", "reason", "its CPU is fully used"));
