@@ -72,7 +72,9 @@ final class SmallBucket {
             body.setByte(0, (byte) (body.getByte(0) ^ 1));
         }
         String checksum = request.getHeader("content-md5");
-        if (checksum != null && !checksum.equals(md5(body))) {
+        if (checksum == null) {
+            reject(request, 400, "InvalidRequest"); // as AWS does for a bucket with Object Lock
+        } else if (!checksum.equals(md5(body))) {
             reject(request, 400, "BadDigest");
         } else {
             objects.put(name, body);
