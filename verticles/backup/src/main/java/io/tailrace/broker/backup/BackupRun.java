@@ -257,10 +257,12 @@ final class BackupRun {
         if (copy != null && copy.end() > bounds.end() && !copy.extents().isEmpty()) {
             noteDivergence(key);
         }
+        // An inherited copy that starts after the log means a reverted disk. Within a run, it means only that a new
+        // leader lags with deletions.
         if (copy == null
                 || copy.end() < bounds.start()
                 || copy.end() > bounds.end()
-                || (copy.start() > bounds.start() && copy.extents().isEmpty())) {
+                || (copy.start() > bounds.start() && (copy.extents().isEmpty() || inherited.contains(key)))) {
             copy = restart(key, Math.min(bounds.start(), bounds.end()), timeMs);
         }
         copy = copy.startingAt(Math.min(bounds.start(), copy.end()));

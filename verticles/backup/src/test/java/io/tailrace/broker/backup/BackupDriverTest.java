@@ -174,6 +174,19 @@ final class BackupDriverTest {
     }
 
     @Test
+    void aRevertedDiskGetsTheRecordsBackedUpThatWereDeletedAfterItsSnapshot() throws IOException {
+        logs.appendToAll();
+        ModelCluster reverted = cluster(logs.copy());
+        reverted.metadata.putAll(cluster.metadata);
+        logs.deleteBefore("a", 2);
+        next(cluster);
+
+        assertThat(next(reverted)).isEmpty();
+
+        assertRestores(reverted, "a");
+    }
+
+    @Test
     void notesAStoreThatRejectsDeletionsForAsLongAsItDoes() {
         for (boolean rejects : List.of(true, false)) {
             store.rejectsDeletions = rejects;

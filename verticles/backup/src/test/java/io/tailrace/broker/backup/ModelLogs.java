@@ -161,6 +161,10 @@ final class ModelLogs implements LeaderLogs {
         log.start = log.history.size();
     }
 
+    void deleteBefore(String topic, long offset) {
+        logs.get(key(topic)).start = offset;
+    }
+
     void compact(String topic) {
         Log log = logs.get(key(topic));
         Set<Integer> newer = new HashSet<>();
