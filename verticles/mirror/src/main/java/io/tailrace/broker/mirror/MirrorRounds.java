@@ -62,7 +62,8 @@ final class MirrorRounds {
                     }
                     return copyDefinitions(topics.result(), found)
                             .compose(copied -> found.orProblem(
-                                    "Offsets of groups are not copied", copyGroups(topics.result(), found)))
+                                    "Offsets of groups are not copied yet, and the mirror retries",
+                                    copyGroups(topics.result(), found)))
                             .compose(copied -> storeProblems(found))
                             .compose(stored -> findLateWrites(topics.result(), found))
                             .mapEmpty();
