@@ -145,7 +145,7 @@ final class Followers {
 
     private static void restart(HostedPartition partition, FollowerEffect.RestartAt it) {
         LOG.info(
-                "{}: nothing in common with the leader of epoch {}; copying anew from {}",
+                "{}: this replica is empty or has no records of the leader of epoch {}; copying from offset {}",
                 partition.log().topicPartition(),
                 partition.follower().leaderEpoch(),
                 it.offset());
