@@ -178,7 +178,7 @@ class TokenLoginIT {
                 ClientSecurity.none().withTokens(URI.create(issuer.url("/token")), "robot", "guessed", "");
         assertThatThrownBy(() -> write(stranger, 1))
                 .isInstanceOf(SaslAuthenticationException.class)
-                .hasMessageContaining("gives robot no token");
+                .hasMessageContaining("has issued no token for robot");
         assertThatThrownBy(() -> write(
                         ClientSecurity.none().withTokens(() -> Uni.createFrom().item("no.token.atall")), 1))
                 .isInstanceOf(SaslAuthenticationException.class);

@@ -156,7 +156,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Closes the connection if a timeout has expired, and resumes it if it was waiting for response memory. */
     void sweep(long nowMs) {
         OpenConnection here = open;
-        if (here == null || closing || closeIfAbandoned(here)) {
+        if (here == null || closing) {
             return;
         }
         here.outlet().settle();
@@ -167,7 +167,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     private boolean closeIfAbandoned(OpenConnection here) {
-        if (!gate.isOpen() && here.hangUp().isAbandoned(inFlight.size() > 0)) {
+        if (!gate.isOpen() && here.hangUp().isAbandoned()) {
             close(here.channel());
         }
         return closing;

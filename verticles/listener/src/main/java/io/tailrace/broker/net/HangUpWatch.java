@@ -11,9 +11,10 @@ import org.apache.kafka.common.requests.ProduceRequest;
 /**
  * Notices that a client has closed a connection from which the node does not read.
  *
- * <p>Netty's epoll transport would then read the whole socket buffer at once, and close. That takes megabytes beyond the
- * request budget, and loses the last records of a producer with {@code acks=0}. So this class turns that off, and asks
- * for the socket's state instead. Other transports notice the end of a connection only by reading.
+ * <p>Netty's epoll transport then reads the whole socket buffer at once, and closes. That takes megabytes beyond the
+ * request budget, so the connection closes at the first such read. A producer with {@code acks=0} would lose its last
+ * records either way, so its hang-up is ignored until the node has read them. Other transports notice the end of a
+ * connection only by reading.
  */
 final class HangUpWatch {
 
@@ -33,15 +34,6 @@ final class HangUpWatch {
 
     HangUpWatch(Channel channel) {
         this.channel = channel;
-        if (channel instanceof EpollSocketChannel && channel.isActive()) {
-            try {
-                // Netty cannot resume a channel that had no flag at all. This one is always in effect anyway.
-                SET_FLAG.invoke(channel, EPOLLERR);
-                CLEAR_FLAG.invoke(channel, EPOLLRDHUP);
-            } catch (ReflectiveOperationException e) {
-                throw new ChannelException("cannot clear EPOLLRDHUP", e);
-            }
-        }
     }
 
     private static Method find(String name) {
@@ -59,15 +51,30 @@ final class HangUpWatch {
     }
 
     void onRequest(AbstractRequest request) {
-        producesWithoutAcks |= request instanceof ProduceRequest produce && produce.acks() == 0;
+        if (!producesWithoutAcks && request instanceof ProduceRequest produce && produce.acks() == 0) {
+            producesWithoutAcks = true;
+            ignoreHangUp();
+        }
     }
 
-    /** Returns true if the client has reset the connection, or has closed it without waiting for its responses. */
-    boolean isAbandoned(boolean hasRequestsInFlight) {
+    private void ignoreHangUp() {
+        if (channel instanceof EpollSocketChannel && channel.isActive()) {
+            try {
+                // Netty cannot resume a channel that had no flag at all. This one is always in effect anyway.
+                SET_FLAG.invoke(channel, EPOLLERR);
+                CLEAR_FLAG.invoke(channel, EPOLLRDHUP);
+            } catch (ReflectiveOperationException e) {
+                throw new ChannelException("cannot clear EPOLLRDHUP", e);
+            }
+        }
+    }
+
+    /** Returns true if the client has reset the connection, or has closed it and expects responses. */
+    boolean isAbandoned() {
         if (!(channel instanceof EpollSocketChannel socket) || !socket.isActive()) {
             return false;
         }
         int state = socket.tcpInfo().state();
-        return state == CLOSE || state == CLOSE_WAIT && hasRequestsInFlight && !producesWithoutAcks;
+        return state == CLOSE || state == CLOSE_WAIT && !producesWithoutAcks;
     }
 }

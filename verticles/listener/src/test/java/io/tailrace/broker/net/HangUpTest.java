@@ -55,7 +55,7 @@ final class HangUpTest {
     @Test
     void allRequestsWithoutAcksAreHandled() throws Exception {
         sendAndClose(0);
-        await().during(Duration.ofMillis(300)).until(() -> started.get() > 0 && node.counts.total() == 1);
+        await().during(Duration.ofMillis(300)).until(() -> node.counts.total() == 1);
 
         replicas.complete();
 
@@ -79,6 +79,9 @@ final class HangUpTest {
         try (RawClient client = node.connect()) {
             for (int i = 0; i < REQUESTS; i++) {
                 client.send(ApiKeys.PRODUCE, 9, i, new ProduceRequestData().setAcks((short) acks));
+                if (i == 0) {
+                    await().until(() -> started.get() == 1);
+                }
             }
         }
     }
