@@ -29,7 +29,7 @@ public final class DirectoryPrefetch implements Prefetch {
 
     /** Each step loads one file. */
     @Override
-    public boolean step(int stepBytes) {
+    public boolean step(int stepBytes, Advice advice) {
         try {
             ArrayDeque<String> remaining = names;
             if (remaining == null) {

@@ -124,7 +124,7 @@ public final class SegmentPrefetch implements Prefetch {
     }
 
     @Override
-    public boolean step(int stepBytes) {
+    public boolean step(int stepBytes, Advice advice) {
         SharedFile aborted = abortedIndexes.poll();
         if (aborted != null) {
             aborted.file().load(0, aborted.file().size());
@@ -134,6 +134,9 @@ public final class SegmentPrefetch implements Prefetch {
             locate();
         }
         long bytes = Math.clamp(end - position, 0, stepBytes);
+        if (bytes > 0) { // 0 would mean the rest of the file
+            log.file().channel().ifPresent(file -> advice.willNeed(file, position, bytes));
+        }
         log.file().load(position, bytes);
         position += bytes;
         return position < end;

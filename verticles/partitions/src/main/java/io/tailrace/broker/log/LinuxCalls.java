@@ -29,6 +29,7 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     private static final Logger LOG = LoggerFactory.getLogger(LinuxCalls.class);
 
     private static final int SYNC_FILE_RANGE_WAIT_BEFORE = 1;
+    private static final int POSIX_FADV_WILLNEED = 3;
     private static final int POSIX_FADV_DONTNEED = 4;
 
     /** The line "Dirty:" is in this part of {@code /proc/meminfo}. */
@@ -67,6 +68,11 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     /** Releases the pages if the calls are linked. */
     static void releasePages(FileChannel file, long position, long bytes) {
         get().ifPresent(linux -> linux.release(file, position, bytes));
+    }
+
+    /** Starts reading the pages if the calls are linked. */
+    static void readPages(FileChannel file, long position, long bytes) {
+        get().ifPresent(linux -> linux.advise(file, position, bytes, POSIX_FADV_WILLNEED));
     }
 
     static Optional<LinuxCalls> link() {
@@ -140,14 +146,18 @@ final class LinuxCalls implements FileSystemSync.Kernel {
     }
 
     void release(FileChannel file, long position, long bytes) {
+        advise(file, position, bytes, POSIX_FADV_DONTNEED);
+    }
+
+    private void advise(FileChannel file, long position, long bytes, int advice) {
         int error;
         try {
-            error = (int) advise.invokeExact(number(file), position, bytes, POSIX_FADV_DONTNEED);
+            error = (int) advise.invokeExact(number(file), position, bytes, advice);
         } catch (Throwable e) {
             throw new IllegalStateException("cannot call posix_fadvise", e);
         }
         if (error != 0) {
-            LOG.debug("posix_fadvise returned {}, so the pages stay in the cache", error);
+            LOG.debug("posix_fadvise returned {} for the advice {}", error, advice);
         }
     }
 

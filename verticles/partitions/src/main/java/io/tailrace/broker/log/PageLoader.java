@@ -23,7 +23,7 @@ final class PageLoader {
 
     private static final Logger LOG = LoggerFactory.getLogger(PageLoader.class);
 
-    private static final int STEP_BYTES = 256 << 10;
+    private static final int STEP_BYTES = 1 << 20;
 
     private final ScheduledExecutorService thread;
     private final SyncPriority priority;
@@ -64,7 +64,7 @@ final class PageLoader {
         try {
             boolean hasMore = false;
             try {
-                hasMore = pages.step(STEP_BYTES);
+                hasMore = pages.step(STEP_BYTES, LinuxCalls::readPages);
             } finally {
                 if (hasMore) {
                     remaining.addFirst(pages);
