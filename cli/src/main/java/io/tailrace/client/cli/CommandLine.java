@@ -48,8 +48,8 @@ public record CommandLine(
         this(elsewhere, version, System.getenv(), in, out, err);
     }
 
-    private static final int FAILED = 1;
-    private static final int MISUSED = 2;
+    public static final int FAILED = 1;
+    public static final int MISUSED = 2;
 
     /** The subjects, in the order in which a new user needs them. Their verbs are created on demand, as most commands need only one subject. */
     private static final List<String> SUBJECTS = List.of(
@@ -267,7 +267,8 @@ public record CommandLine(
         return " (see tailrace help" + subject.map(name -> " " + name).orElse("") + ")";
     }
 
-    private static String messageOf(Throwable failure) {
+    /** Returns the message of a failure, or the name of its class if it has none. */
+    public static String messageOf(Throwable failure) {
         return failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
     }
 

@@ -68,7 +68,7 @@ public record MirrorState(String source, long switchedAt) {
         return topic.configs().getOrDefault(KEY, "").startsWith(FOLLOWS);
     }
 
-    /** Returns the settings of a topic without this state. */
+    /** Returns a topic's settings without the keys that hold the mirror's state. */
     public static Map<String, String> ofUsers(Map<String, String> configs) {
         if (!configs.containsKey(KEY)) {
             return configs;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.tailrace.broker.command;
 
+import static io.tailrace.client.cli.CommandLine.FAILED;
+import static io.tailrace.client.cli.CommandLine.MISUSED;
+import static io.tailrace.client.cli.CommandLine.messageOf;
+
 import io.tailrace.broker.config.ConfigException;
 import io.tailrace.broker.kafkatools.RunningBrokers;
 import io.tailrace.client.cli.BenchCommand;
@@ -21,9 +25,6 @@ import org.slf4j.LoggerFactory;
 
 /** Runs the node's commands and the bench. Unlike {@link ClientCommands}, they log, and take no options for a connection. */
 public final class Commands {
-
-    private static final int FAILED = 1;
-    private static final int MISUSED = 2;
 
     private static final List<Option> COMMON =
             List.of(Option.flag("-h --help", "show this"), Option.flag("-V --version", "show the version"));
@@ -89,20 +90,16 @@ public final class Commands {
             return MISUSED;
         }
         if (failure instanceof ConfigException || failure instanceof RefusedException) {
-            err.println(CommandLine.errorLine(message(failure)));
+            err.println(CommandLine.errorLine(messageOf(failure)));
             return failure instanceof ConfigException ? MISUSED : FAILED;
         }
         if (failure.getCause() instanceof IOException cause) {
-            err.println(CommandLine.errorLine(message(cause)));
+            err.println(CommandLine.errorLine(messageOf(cause)));
         } else if (failure instanceof KafkaException) {
-            err.println(CommandLine.errorLine(message(failure)));
+            err.println(CommandLine.errorLine(messageOf(failure)));
         } else {
             LoggerFactory.getLogger(Commands.class).error("{} failed", subject, failure);
         }
         return FAILED;
-    }
-
-    private static String message(Throwable failure) {
-        return failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
     }
 }

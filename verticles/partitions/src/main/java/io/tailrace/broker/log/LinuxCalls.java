@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The system calls behind {@link FileSystemSync} and {@link FollowerPages}. They need {@code java.lang.foreign}, which
+ * The system calls behind {@link FileSystemSync}, {@link FollowerPages} and {@link PageLoader}. They need {@code java.lang.foreign}, which
  * is in Java 22. The project compiles for Java 21, so this class links them by reflection. Thread-safe.
  */
 final class LinuxCalls implements FileSystemSync.Kernel {

@@ -85,7 +85,7 @@ final class DamagedExtent {
         return isPlausible ? (int) size : 0;
     }
 
-    /** Returns true if the head of a batch at this position is readable, and moves the window there. */
+    /** Moves the read window to this position. Returns true if a batch header can be read there. */
     private boolean isReadable(int position) throws IOException {
         if (position - position % WINDOW_BYTES != windowStart) {
             load(position - position % WINDOW_BYTES);
