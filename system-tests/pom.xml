@@ -82,6 +82,26 @@
 
   <profiles>
     <profile>
+      <!-- A run of many seeds is long enough to profit from the optimizing compiler. -->
+      <id>many-seeds</id>
+      <activation>
+        <property>
+          <name>tailrace.seeds</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <argLine>${test.jvm.args} -XX:TieredStopAtLevel=4 --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argLine>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The client's jar as other projects get it: OlderKafkaClientsIT -->
       <id>library</id>
       <build>

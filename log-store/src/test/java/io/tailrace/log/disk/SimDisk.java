@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A disk in memory that does what real ones do when it hurts. Single-threaded.
@@ -161,11 +163,7 @@ public final class SimDisk implements Disk {
         needRoomForName(target);
         change(all -> {
             Map<Path, Optional<SimFile>> moved = new TreeMap<>();
-            all.forEach((path, file) -> {
-                if (path.startsWith(source)) {
-                    moved.put(path, file);
-                }
-            });
+            subtree(all, source).forEach(path -> moved.put(path, all.get(path)));
             moved.keySet().forEach(all::remove);
             moved.forEach((path, file) ->
                     all.put(path.equals(source) ? target : target.resolve(source.relativize(path)), file));
@@ -186,14 +184,11 @@ public final class SimDisk implements Disk {
     @Override
     public List<String> list(Path directory) {
         lists++;
-        List<String> found = new ArrayList<>();
-        for (Path path : names.keySet()) {
-            if (directory.equals(path.getParent())) {
-                found.add(path.getFileName().toString());
-            }
-        }
-        found.sort(String::compareTo);
-        return found;
+        return subtree(names, directory)
+                .filter(path -> directory.equals(path.getParent()))
+                .map(path -> path.getFileName().toString())
+                .sorted()
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     @Override
@@ -254,6 +249,13 @@ public final class SimDisk implements Disk {
             used += file.map(f -> f.size).orElse(0);
         }
         return used;
+    }
+
+    /** Returns the root and all paths below it. Paths with a common prefix are neighbours in the map. */
+    private static Stream<Path> subtree(TreeMap<Path, Optional<SimFile>> all, Path root) {
+        return all.tailMap(root).keySet().stream()
+                .takeWhile(path -> path.toString().startsWith(root.toString()))
+                .filter(path -> path.startsWith(root));
     }
 
     private SimFile file(Path file) {
